@@ -117,6 +117,8 @@ def one_machine_restore() -> None:
     install(US)
     bring_backup(US)
     US.run(quote("open-your-shop", "storefront restore"))
+    eventually(lambda: US.refuses("sudo storefront resume", "no store knows what happened"), 400)
+    US.run(quote("open-your-shop", "storefront resume"))
     Shop.load().is_whole(US, has_sessions=False)
     is_healthy(US)
     US.wipe()

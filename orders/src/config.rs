@@ -47,7 +47,7 @@ pub enum Command {
     Reconcile(ReconcileArgs),
     /// Give out invoice numbers again after PostgreSQL went back in time
     ///
-    /// Without --skip-numbers, it lists the orders that the shop recorded again, and changes nothing.
+    /// Without --skip-numbers, it says what was lost and lists the orders on hold, and changes nothing.
     ///
     /// Exit codes: 0 no numbers are on hold, 1 the command failed, 2 wrong usage, 4 they are on hold.
     Resume(ResumeArgs),
@@ -146,6 +146,13 @@ pub struct ReconcileArgs {
     /// restored inventory: the time of its snapshot
     #[arg(long, value_parser = time_of_backup)]
     pub since: Option<OffsetDateTime>,
+    /// PostgreSQL went back too, to this time. The shop sees that by itself for a dump, but not for a
+    /// restore from files or from WAL
+    #[arg(long, value_parser = time_of_backup, value_name = "TIME")]
+    pub lost_since: Option<OffsetDateTime>,
+    /// The shop was stopped before this dump was made, and has not run since. Holds nothing
+    #[arg(long, conflicts_with = "lost_since")]
+    pub nothing_lost: bool,
     #[arg(long, value_enum, default_value_t = Output::Table)]
     pub output: Output,
 }
@@ -158,6 +165,13 @@ pub struct ResumeArgs {
     /// may have issued in the lost time
     #[arg(long, value_parser = clap::value_parser!(i64).range(0..=1_000_000))]
     pub skip_numbers: Option<i64>,
+    /// Free licence keys to leave out for each product: at least as many as the shop may have sold in
+    /// an interval that both stores have lost
+    #[arg(long, requires = "skip_numbers", value_parser = clap::value_parser!(i64).range(0..=1_000_000))]
+    pub skip_keys: Option<i64>,
+    /// Block all gift cards, whose balances may have been spent in such an interval
+    #[arg(long, requires = "skip_numbers")]
+    pub block_gift_cards: bool,
 }
 
 /// The clock of the machine that made the backup may be ahead by this.

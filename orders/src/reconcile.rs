@@ -7,7 +7,8 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use inventory_api::InventoryClient;
-use orders_records::{OrderRecovery, OrderStore, Pass};
+use orders_db::within;
+use orders_records::{OrderRecovery, OrderStore, Pass, RewindGuard};
 
 use storefront_service::background_context;
 
@@ -30,12 +31,17 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
             if snapshot.is_some() {
                 restored::fence(&args.database.url, placement.term).await?;
             }
-            Some(restored::repeat_since(&args.database.url, &inventory, since).await?)
+            let database = (args.database.url.as_str(), &sql);
+            let repeated =
+                restored::repeat_since(database, &inventory, since, placement.restored_at);
+            let repeated = repeated.await;
+            Some(repeated.context("the inventory is not up to date yet; repeat the command")?)
         }
         None => None,
     };
+    let store = OrderStore::new(sql.clone());
     let pass = OrderRecovery {
-        store: OrderStore::new(sql),
+        store: store.clone(),
         inventory: inventory.clone(),
         claims: None,
     }
@@ -44,10 +50,28 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     let pass =
         pass.context("some orders may be recorded already; repeat the command for the others")?;
     let is_whole = sold_again.is_none_or(|done| done.short == 0);
+    if args.nothing_lost {
+        let vouch = sqlx::query("update rewind_guard set origin = database_origin()");
+        within(vouch.execute(&sql)).await?;
+    }
+    let mut loss = None;
+    if snapshot.is_some() || args.lost_since.is_some() {
+        let guard = RewindGuard::new(sql.clone(), store, inventory.clone());
+        let compared = guard.check(args.lost_since).await;
+        loss = compared.context("the stores are not compared yet; repeat the command")?;
+    }
+    if let Some(loss) = &loss {
+        eprintln!("{loss}.");
+    }
     if snapshot.is_some() && !is_whole {
         eprintln!(
-            "The inventory does not sell yet. Start `orders`, which repeats restocks. Then count the stock of these orders' products, and run `inventoryctl reconciled`."
+            "The inventory does not sell yet. Count the stock of these orders' products, and repeat the command."
         );
+    } else if loss.is_some_and(|loss| loss.unknown_from.is_some()) {
+        let ready = sqlx::query(
+            "update database_loss set reconciled_inventory = $1 where resumed_at is null",
+        );
+        within(ready.bind(placement.restored_at).execute(&sql)).await?;
     } else if snapshot.is_some() {
         let opened = inventory.reconciled(&context).await;
         opened.context("the inventory does not sell yet; repeat the command")?;

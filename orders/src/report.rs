@@ -30,7 +30,7 @@ pub(crate) fn start_jobs(
             tokio::join!(database::measure_regularly((sql, readiness), job), carts);
         },
     );
-    let reporter = inventory::Reporter::new(inventory, payments, readiness, jobs.is_far());
+    let reporter = inventory::Reporter::new(inventory, (payments, carts), readiness, jobs.is_far());
     jobs.start(
         "leader",
         "checkouts avoid this instance, because it cannot sell",

@@ -1,24 +1,42 @@
-//! `orders resume`: ends the hold of invoice numbers after PostgreSQL went back in time.
+//! `orders resume`: says what PostgreSQL has lost, and ends the holds that wait for an operator.
 
 use std::process::ExitCode;
 
 use anyhow::Context;
-use sqlx::{Connection, PgConnection};
+use orders_records::{HOLD_TAG, Loss, REPEAT_TAG};
+use sqlx::{Connection, Executor, PgConnection};
 use uuid::Uuid;
 
 use crate::{config::ResumeArgs, schema::migrate_for_command};
 
 const ON_HOLD: u8 = 4;
 
+const HELD_ORDERS: &str = "
+    select id from shop_order where tags <> '{}' and tags && array[$1, $2] and status <> 'cancelled'
+    union select order_id from order_to_hold union select order_id from restored_order order by 1";
+
 /// A seller's first invoice may be lost, and its series with it.
-const BEGIN_SERIES: &str = "
-    insert into seller_document_number (seller)
-    select distinct seller from seller_part join restored_order using (order_id) on conflict do nothing";
+const BEGIN_SERIES: &str = "insert into seller_document_number (seller) select distinct seller from seller_part on conflict do nothing";
 
 const SKIP: [&str; 2] = [
     "update document_number set last = last + $1, skipped = skipped + $1",
     "update seller_document_number set last_invoice = last_invoice + $1, last_credit_note = last_credit_note + $1, skipped = skipped + $1",
 ];
+
+const SUM_OF_SERIES: &str = "
+    select ((select coalesce(sum(last), 0) from document_number)
+        + (select coalesce(sum(last_invoice + last_credit_note), 0) from seller_document_number))::bigint";
+
+/// The shop sells the keys of a product in the order of their ids. Skipped ones belong to the nil id.
+const SKIP_KEYS: &str = "
+    with free as (select id, row_number() over (partition by sku order by id) as nth from licence_key where order_id is null),
+    skipped as (
+        update licence_key set order_id = '00000000-0000-0000-0000-000000000000'
+        from free where free.id = licence_key.id and nth <= $1 returning sku)
+    insert into licence_key_receipt (command, sku, units) select gen_random_uuid(), sku, -count(*) from skipped group by sku";
+
+const BLOCK_CARDS: &str = "
+    insert into setting (kind, id, value) select 'blocked_card', id, jsonb_build_object('id', id) from gift_card on conflict do nothing";
 
 pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
     migrate_for_command(&args.database.url).await?;
@@ -26,9 +44,8 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
         .await
         .context("cannot connect to PostgreSQL")?;
     let mut transaction = sql.begin().await?;
-    let is_compared = sqlx::query_scalar(
-        "select coalesce(incarnation = database_incarnation(), true) from rewind_guard for update",
-    );
+    let is_compared =
+        sqlx::query_scalar("select is_compared_with_inventory() from rewind_guard for update");
     let is_compared: bool = is_compared.fetch_one(&mut *transaction).await?;
     if !is_compared {
         eprintln!(
@@ -36,29 +53,87 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
         );
         return Ok(ExitCode::from(ON_HOLD));
     }
-    let restored = sqlx::query_scalar("select order_id from restored_order order by order_id");
-    let restored: Vec<Uuid> = restored.fetch_all(&mut *transaction).await?;
-    if restored.is_empty() {
-        eprintln!("No invoice numbers are on hold.");
-        return Ok(ExitCode::SUCCESS);
-    }
-    restored.iter().for_each(|order| println!("{order}"));
-    let Some(skipped) = args.skip_numbers else {
+    let loss = Loss::unresumed(&mut transaction).await?;
+    let is_unknown = loss.is_some_and(|loss| loss.unknown_from.is_some());
+    list_held_orders(&mut transaction).await?;
+    let Some(numbers) = args.skip_numbers else {
+        let Some(loss) = loss else {
+            eprintln!("No invoice numbers are on hold.");
+            return Ok(ExitCode::SUCCESS);
+        };
+        eprintln!("{loss}.");
+        if is_unknown {
+            eprintln!(
+                "Units that were sold in that time are on sale again, and spent gift cards are full again. \
+                 Count the stock, and block the cards in the dashboard or all with --block-gift-cards."
+            );
+        }
         eprintln!(
-            "The shop recorded these {} orders again. Their shoppers, and others, may have invoices with the next numbers. \
-             Use --skip-numbers with at least the number of invoices of the lost time.",
-            restored.len()
+            "Shoppers may have invoices with the next numbers. Use --skip-numbers with at least the number of invoices of the lost time."
         );
         return Ok(ExitCode::from(ON_HOLD));
     };
-    sqlx::query(BEGIN_SERIES).execute(&mut *transaction).await?;
-    for statement in SKIP {
-        let skip = sqlx::query(statement).bind(skipped);
-        skip.execute(&mut *transaction).await?;
+    if is_unknown {
+        let has_keys = sqlx::query("select from licence_key where order_id is null limit 1");
+        let has_keys = has_keys.fetch_optional(&mut *transaction).await?.is_some();
+        if has_keys && args.skip_keys.is_none() {
+            eprintln!(
+                "Shoppers may have the next licence keys. Add --skip-keys with at least the number of keys of one product that were sold in the lost time."
+            );
+            return Ok(ExitCode::from(ON_HOLD));
+        }
+        let keys = sqlx::query(SKIP_KEYS).bind(args.skip_keys.unwrap_or(0));
+        keys.execute(&mut *transaction).await?;
+        if args.block_gift_cards {
+            transaction.execute(BLOCK_CARDS).await?;
+        }
+    } else if args.skip_keys.is_some() || args.block_gift_cards {
+        eprintln!("No licence keys or gift cards are on hold, so they stay as they are.");
     }
-    let end_hold = sqlx::query("delete from restored_order");
-    end_hold.execute(&mut *transaction).await?;
+    skip_numbers(&mut transaction, numbers, loss.is_some()).await?;
+    transaction.execute("delete from restored_order").await?;
+    let end_holds = "update database_loss set resumed_at = now() where resumed_at is null";
+    transaction.execute(end_holds).await?;
+    let opens = sqlx::query("select from database_loss where reconciled_inventory is not null");
+    let opens = opens.fetch_optional(&mut *transaction).await?.is_some();
     transaction.commit().await?;
-    eprintln!("Invoices get numbers again. Each series has a gap of {skipped}.");
+    eprintln!("Invoices get numbers again. Each series has a gap of {numbers}.");
+    match (is_unknown, opens) {
+        (true, true) => eprintln!("A running shop sells again in a few seconds."),
+        (true, false) => eprintln!("The shop sells again after `orders reconcile`."),
+        (false, _) => {}
+    }
     Ok(ExitCode::SUCCESS)
+}
+
+async fn list_held_orders(sql: &mut PgConnection) -> sqlx::Result<()> {
+    let held = sqlx::query_scalar(HELD_ORDERS).bind(HOLD_TAG);
+    let held: Vec<Uuid> = held.bind(REPEAT_TAG).fetch_all(sql).await?;
+    held.iter().for_each(|order| println!("{order}"));
+    if !held.is_empty() {
+        eprintln!(
+            "These {} orders may have changed in the lost time. In the dashboard, those that cannot ship have the tag {HOLD_TAG} or {REPEAT_TAG}, and a note.",
+            held.len()
+        );
+    }
+    Ok(())
+}
+
+/// A repeated command only widens its gap to `numbers`, unless a document or a loss came since.
+async fn skip_numbers(sql: &mut PgConnection, numbers: i64, is_new: bool) -> sqlx::Result<()> {
+    sql.execute(BEGIN_SERIES).await?;
+    let sum = || sqlx::query_scalar::<_, i64>(SUM_OF_SERIES);
+    let before = sum().fetch_one(&mut *sql).await?;
+    let gap = sqlx::query_scalar::<_, i64>(
+        "select case when numbers_after_skip = $1 and not $2 then last_skip else 0 end from rewind_guard",
+    );
+    let gap = gap.bind(before).bind(is_new).fetch_one(&mut *sql).await?;
+    for statement in SKIP {
+        let skip = sqlx::query(statement).bind((numbers - gap).max(0));
+        skip.execute(&mut *sql).await?;
+    }
+    let after = sum().fetch_one(&mut *sql).await?;
+    let note = sqlx::query("update rewind_guard set last_skip = $1, numbers_after_skip = $2");
+    let note = note.bind(numbers.max(gap)).bind(after);
+    note.execute(sql).await.map(drop)
 }

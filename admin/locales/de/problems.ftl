@@ -298,6 +298,7 @@ problem-too_many_units = Sie haben { $count } Stück von { $sku } angegeben, mö
 problem-too_many_tags = eine Bestellung hat höchstens { $max } Tags; entfernen Sie zuerst einen
 problem-too_many_lines = eine Bestellung hat höchstens { $max } Positionen
 problem-payment_failed = die Zahlung dieser Bestellung ist fehlgeschlagen, daher darf die Ware nicht versendet werden; bitten Sie den Kunden um Zahlung und erfassen Sie diese, versuchen Sie die Zahlung erneut, oder stornieren Sie die Bestellung
+problem-order_held = diese Bestellung ist nach einer Wiederherstellung der Datenbank gesperrt; prüfen Sie sie, und entfernen Sie das Tag { $tag }
 problem-parcel_not_found = die Bestellung hat kein Paket { $number }
 problem-return_not_found = die Bestellung hat keine Retoure { $number }
 problem-sub_order_required = diese Bestellung enthält Ware von Verkäufern; öffnen Sie sie, und wählen Sie die Artikel

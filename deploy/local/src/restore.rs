@@ -32,6 +32,7 @@ pub(crate) fn run(
     backup: &Path,
     identity: Option<&Path>,
     only_databases: bool,
+    nothing_lost: bool,
 ) -> anyhow::Result<u8> {
     let spec = real_shop::spec(settings.clone())?;
     let opened = encryption::open(backup, identity, &home())?;
@@ -68,7 +69,7 @@ pub(crate) fn run(
     stores::set_aside(dir, is_target)?;
     real_shop::claim(dir, settings)?;
     let supervisor = Supervisor::planned(dir.clone(), &spec, programs)?;
-    let restored = fill(&supervisor, &spec, backup, only_databases);
+    let restored = fill(&supervisor, &spec, backup, only_databases, nothing_lost);
     supervisor.stop();
     restored.context("the restore failed; fix the cause, and run it again")?;
     // The mark must not go before the images are on disk.
@@ -124,11 +125,12 @@ fn fill(
     spec: &Spec,
     backup: &Path,
     only_databases: bool,
+    nothing_lost: bool,
 ) -> anyhow::Result<()> {
     supervisor.start_postgres()?;
     fill_databases(&supervisor.topology(), backup)?;
     if !only_databases {
-        fill_other_stores(supervisor, &spec.regions[0].name, backup)?;
+        fill_other_stores(supervisor, &spec.regions[0].name, backup, nothing_lost)?;
         backup::adopt(backup, supervisor.dir())?;
     }
     supervisor.record_data()
@@ -145,7 +147,12 @@ pub(crate) fn fill_databases(topology: &Topology, backup: &Path) -> anyhow::Resu
 }
 
 /// Restores the inventory's node in `region`. The other nodes join at the next start.
-fn fill_other_stores(supervisor: &Supervisor, region: &str, backup: &Path) -> anyhow::Result<()> {
+fn fill_other_stores(
+    supervisor: &Supervisor,
+    region: &str,
+    backup: &Path,
+    nothing_lost: bool,
+) -> anyhow::Result<()> {
     step("Restoring", "images and the inventory");
     let mut topology = supervisor.topology();
     topology
@@ -169,7 +176,7 @@ fn fill_other_stores(supervisor: &Supervisor, region: &str, backup: &Path) -> an
         .arg(supervisor.dir().data_of(&name));
     backup::run(restore.args(node.identity()?), 0)?;
     supervisor.start_process(&name)?;
-    reconcile(&topology, programs, backup)
+    reconcile(&topology, programs, backup, nothing_lost)
 }
 
 pub(crate) fn unpack_images(backup: &Path, folder: &Path) -> anyhow::Result<()> {
@@ -185,11 +192,20 @@ pub(crate) fn reconcile(
     topology: &Topology,
     programs: &Programs,
     backup: &Path,
+    nothing_lost: bool,
 ) -> anyhow::Result<()> {
     let since = fs::read_to_string(backup.join(TIME))?;
     let mut reconcile = backup::as_operator(&programs.path("orders"), topology)?;
     reconcile.env("DATABASE_URL", &topology.databases["orders"]);
     reconcile.args(["reconcile", "--since", since.trim()]);
+    reconcile.args(nothing_lost.then_some("--nothing-lost"));
     say(backup::run(&mut reconcile, NEEDS_A_LOOK)?.trim_end());
+    if !nothing_lost {
+        say(format_args!(
+            "The backup is from {}, and no store knows what happened since. So sales, gift cards, invoice numbers and licence keys are on hold. Once the shop runs, `{} resume` says how to end that",
+            since.trim(),
+            launcher()
+        ));
+    }
     Ok(())
 }

@@ -30,7 +30,7 @@ pub use ledger::{
     Balance, LedgerPage, LevelChange, MAX_MOVEMENTS, Movement, MovementKind, MovementsRequest,
     SkuMovement,
 };
-pub use placement::{InstanceReport, Placement, PlacementChange};
+pub use placement::{InstanceReport, LeaderStatus, Placement, PlacementChange, Watermark};
 pub use preference::{MAX_PREFERRED, PREFER_HEADER, parse_preference, preference_header};
 pub use query::{
     ChangeKind, ClusterView, Leader, MAX_WITHOUT_MEMOS, Member, MemberRole, NodeState, Reservation,
@@ -77,6 +77,9 @@ pub mod paths {
         pub const RECONCILED: &str = "/admin/v1/reconcile/done";
         /// Acknowledged reservations that still have their memos.
         pub const KEPT_MEMOS: &str = "/admin/v1/kept-memos";
+        /// The movements of all SKUs since a time, without those of reservations.
+        pub const STOCK_COMMANDS: &str = "/admin/v1/stock-commands";
+        pub const WATERMARK: &str = "/admin/v1/watermark";
     }
 }
 

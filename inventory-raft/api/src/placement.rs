@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use storefront_tls::failover::Report;
+use storefront_tls::failover::{Report, ShopProblem};
 use storefront_types::Region;
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -33,6 +33,25 @@ pub struct Placement {
     pub leader_region: Option<String>,
 }
 
+/// The same responses, with what the leader has noticed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct LeaderStatus {
+    #[serde(flatten)]
+    pub placement: Placement,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<ShopProblem>,
+}
+
+impl LeaderStatus {
+    pub const fn new(placement: Placement, problems: Vec<ShopProblem>) -> Self {
+        Self {
+            placement,
+            problems,
+        }
+    }
+}
+
 /// `POST /admin/v1/placement`. Each change can be repeated.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
@@ -41,4 +60,19 @@ pub enum PlacementChange {
     Undrain(Region),
     /// `None`: the leader follows PostgreSQL's primary again.
     PinLeader(Option<Region>),
+}
+
+/// `GET` and `POST /admin/v1/watermark`: the newest checkpoint that PostgreSQL has committed. It only
+/// rises, so a database with an older checkpoint has lost commits.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Watermark {
+    /// On PostgreSQL's clock, in milliseconds since 1970.
+    pub at_ms: u64,
+}
+
+impl Watermark {
+    pub const fn new(at_ms: u64) -> Self {
+        Self { at_ms }
+    }
 }

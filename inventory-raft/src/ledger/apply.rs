@@ -137,7 +137,7 @@ impl Inventory {
             Command::Extend { id, ttl_ms } => self.extend(*id, *ttl_ms),
             Command::Acknowledge { ids } => self.acknowledge(ids, None),
             Command::AcknowledgeAndKeep { ids, keep_ms } => self.acknowledge(ids, Some(*keep_ms)),
-            Command::Configure(setting) => Outcome::of(self.settings.change(setting)),
+            Command::Configure(setting) => Outcome::of(self.configure(setting)),
             Command::Expire { limit } => self.expire(*limit),
             Command::ComputeHash => Outcome::of(OutcomeCode::Ok),
             Command::Count {

@@ -21,7 +21,7 @@ pub(crate) const SHELF_SET: u32 = 3;
 /// The first set with [`Command::Replace`].
 pub(crate) const REPLACE_SET: u32 = 4;
 
-/// The first set with [`Command::Checkout`].
+/// The first set with [`Command::Checkout`] and [`Setting::Watermark`].
 pub(crate) const CHECKOUT_SET: u32 = 5;
 
 /// A time on the log's own clock, in milliseconds since the Unix epoch.
@@ -185,6 +185,8 @@ pub enum Setting {
     Undrain(String),
     PinLeader(Option<String>),
     Reconciled,
+    /// Raises the [watermark](inventory_api::Watermark).
+    Watermark(LogTime),
 }
 
 impl Command {
@@ -232,6 +234,7 @@ impl Command {
             | Self::Expire { .. }
             | Self::ComputeHash => 1,
             Self::InAdvance { .. } => 2,
+            Self::Configure(Setting::Watermark(_)) => CHECKOUT_SET,
             Self::AcknowledgeAndKeep { .. } | Self::Configure(_) => KEEPING_SET,
             Self::Correct { .. } | Self::Sell { .. } => SHELF_SET,
             Self::Replace { .. } => REPLACE_SET,

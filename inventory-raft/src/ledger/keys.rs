@@ -11,6 +11,7 @@ pub(crate) enum Kind {
     Settings = 5,
     Note = 6,
     Floor = 7,
+    Watermark = 8,
 }
 
 pub(crate) fn kind(key: &[u8]) -> Option<Kind> {
@@ -22,6 +23,7 @@ pub(crate) fn kind(key: &[u8]) -> Option<Kind> {
         Kind::Settings,
         Kind::Note,
         Kind::Floor,
+        Kind::Watermark,
     ]
     .into_iter()
     .find(|kind| key.first() == Some(&(*kind as u8)))

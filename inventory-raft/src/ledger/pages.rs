@@ -34,6 +34,7 @@ pub struct ChangedPages {
     outcomes: Vec<(u32, Arc<Page<Uuid, IdempotencyRecord>>)>,
     notes: Vec<(u32, Arc<Page<Uuid, Note>>)>,
     floor: LogTime,
+    watermark: LogTime,
 }
 
 fn encoded<K: Serialize, V: Serialize>(
@@ -60,7 +61,9 @@ impl ChangedPages {
         let skus = encoded(Kind::Sku, &self.skus);
         let reservations = encoded(Kind::Reservation, &self.reservations);
         let floor = (keys::page(Kind::Floor, 0), codec::encode(&self.floor));
-        [clock, settings, floor]
+        let watermark = codec::encode(&self.watermark);
+        let watermark = (keys::page(Kind::Watermark, 0), watermark);
+        [clock, settings, floor, watermark]
             .into_iter()
             .chain(skus)
             .chain(reservations)
@@ -112,6 +115,7 @@ impl Inventory {
             outcomes: self.outcomes.take_changed(),
             notes: self.notes.table.take_changed(),
             floor: self.notes.floor,
+            watermark: self.watermark,
         }
     }
 
@@ -124,6 +128,7 @@ impl Inventory {
             reservations: table(pages, Kind::Reservation)?,
             outcomes: table(pages, Kind::Outcome)?,
             notes: Notes::new(table(pages, Kind::Note)?, single(pages, Kind::Floor)?),
+            watermark: single(pages, Kind::Watermark)?,
             ..Self::default()
         };
         state.rebuild();

@@ -7,9 +7,11 @@ use storefront_types::{ReservationId, Sku};
 
 use super::{
     command::LogTime,
+    history::Movement,
     levels::SkuStock,
     reservation::Reservation,
     state::{IDEMPOTENCY_RETENTION_MS, Inventory},
+    stored_outcome::StoredOutcome,
     stored_reservation::StoredReservation,
 };
 
@@ -90,9 +92,37 @@ impl Inventory {
     /// next page.
     pub fn with_kept_memos(
         &self,
-        (at, id): ConfirmedCursor,
+        after: ConfirmedCursor,
         limit: usize,
     ) -> (Vec<(ReservationId, &Reservation)>, Option<ConfirmedCursor>) {
+        self.settled_after(after, limit, |id| {
+            let kept = self.open(id).filter(|one| one.memo.is_some());
+            kept.map(|kept| (id, kept))
+        })
+    }
+
+    /// Like [`Self::with_kept_memos`], for the movements of stock commands.
+    pub(crate) fn commanded_movements(
+        &self,
+        after: ConfirmedCursor,
+        limit: usize,
+    ) -> (Vec<(&Sku, Movement)>, Option<ConfirmedCursor>) {
+        self.settled_after(after, limit, |id| {
+            let StoredOutcome::Applied(made) = &self.outcomes.get(&id.uuid())?.stored else {
+                return None;
+            };
+            let mut movement = self.movements(&made.sku, made.version..=made.version);
+            Some((&made.sku, movement.next()?))
+        })
+    }
+
+    /// Visits the final reservations and stock commands in the order of their times.
+    fn settled_after<T>(
+        &self,
+        (at, id): ConfirmedCursor,
+        limit: usize,
+        select: impl Fn(ReservationId) -> Option<T>,
+    ) -> (Vec<T>, Option<ConfirmedCursor>) {
         let after = (at.plus_ms(IDEMPOTENCY_RETENTION_MS), id.uuid());
         let later = (Bound::Excluded(after), Bound::Unbounded);
         let mut found = Vec::new();
@@ -103,8 +133,7 @@ impl Inventory {
             }
             let id = ReservationId::new(*id);
             last = Some((LogTime(evicted_at.0 - IDEMPOTENCY_RETENTION_MS), id));
-            let kept = self.open(id).filter(|one| one.memo.is_some());
-            found.extend(kept.map(|kept| (id, kept)));
+            found.extend(select(id));
         }
         (found, None)
     }

@@ -40,6 +40,7 @@ pub struct Frozen {
     settings: Settings,
     notes: FrozenPages<Uuid, Note>,
     floor: LogTime,
+    watermark: LogTime,
 }
 
 impl Inventory {
@@ -52,6 +53,7 @@ impl Inventory {
             settings: self.settings.clone(),
             notes: self.notes.table.freeze(),
             floor: self.notes.floor,
+            watermark: self.watermark,
         }
     }
 
@@ -108,6 +110,10 @@ impl Frozen {
         if self.floor != LogTime::default() {
             give(&keys::record(Kind::Floor, &[]), &codec::encode(&self.floor))?;
         }
+        if self.watermark != LogTime::default() {
+            let key = keys::record(Kind::Watermark, &[]);
+            give(&key, &codec::encode(&self.watermark))?;
+        }
         Ok(())
     }
 
@@ -156,6 +162,7 @@ pub struct RecordLoader {
     settings: Settings,
     notes: Loader<Uuid, Note>,
     floor: LogTime,
+    watermark: LogTime,
 }
 
 impl RecordLoader {
@@ -168,6 +175,7 @@ impl RecordLoader {
             Some(Kind::Settings) => self.settings = decoded(key, value)?,
             Some(Kind::Note) => self.notes.push(decoded(key, value)?),
             Some(Kind::Floor) => self.floor = decoded(key, value)?,
+            Some(Kind::Watermark) => self.watermark = decoded(key, value)?,
             None => return Err(RecordError::UnknownKey(key.to_vec())),
         }
         Ok(())
@@ -182,6 +190,7 @@ impl RecordLoader {
             outcomes: self.outcomes.finish(),
             settings: self.settings,
             notes: Notes::new(self.notes.finish(), self.floor),
+            watermark: self.watermark,
             ..Inventory::default()
         };
         // No checkpoint has these pages.

@@ -5,7 +5,10 @@ use std::collections::BTreeSet;
 use inventory_api::OutcomeCode;
 use serde::{Deserialize, Serialize};
 
-use super::command::{LogTime, Setting};
+use super::{
+    command::{LogTime, Setting},
+    state::Inventory,
+};
 
 /// More regions than any shop has.
 const MAX_DRAINED: usize = 64;
@@ -21,14 +24,18 @@ pub struct Settings {
     pub restored_at: Option<LogTime>,
 }
 
-impl Settings {
-    pub(super) fn change(&mut self, setting: &Setting) -> OutcomeCode {
+impl Inventory {
+    pub(super) fn configure(&mut self, setting: &Setting) -> OutcomeCode {
+        let settings = &mut self.settings;
         match setting {
-            Setting::Drain(_) if self.drained.len() >= MAX_DRAINED => return OutcomeCode::Overflow,
-            Setting::Drain(region) => _ = self.drained.insert(region.clone()),
-            Setting::Undrain(region) => _ = self.drained.remove(region),
-            Setting::PinLeader(region) => self.pinned_leader.clone_from(region),
-            Setting::Reconciled => self.restored_at = None,
+            Setting::Drain(_) if settings.drained.len() >= MAX_DRAINED => {
+                return OutcomeCode::Overflow;
+            }
+            Setting::Drain(region) => _ = settings.drained.insert(region.clone()),
+            Setting::Undrain(region) => _ = settings.drained.remove(region),
+            Setting::PinLeader(region) => settings.pinned_leader.clone_from(region),
+            Setting::Reconciled => settings.restored_at = None,
+            Setting::Watermark(at) => self.watermark = self.watermark.max(*at),
         }
         OutcomeCode::Ok
     }

@@ -76,6 +76,8 @@ pub struct Inventory {
     pub(crate) kept_memos: KeptMemos,
     pub(crate) settings: Settings,
     pub(crate) notes: Notes,
+    /// See [`inventory_api::Watermark`]. It is no field of the settings, whose format is released.
+    pub(crate) watermark: LogTime,
 }
 
 impl Inventory {
@@ -109,7 +111,7 @@ impl Inventory {
 
     /// The members know at least this set of commands, because the state has its traces.
     pub(crate) fn used_command_set(&self) -> u32 {
-        if self.notes.is_used() {
+        if self.notes.is_used() || self.watermark != LogTime::default() {
             return CHECKOUT_SET;
         }
         let has_traces = self.kept_memos.bytes() > 0 || self.settings != Settings::default();

@@ -11,6 +11,7 @@ use std::{
 };
 
 use inventory_api::{Alarm, AlarmKind};
+use storefront_tls::failover::ShopProblem;
 use tokio::sync::watch;
 
 use crate::{
@@ -24,6 +25,9 @@ const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 /// An alarm ends when the value is better than the limit by a tenth. Otherwise it could go on and
 /// off all the time.
 const HYSTERESIS: u64 = 10;
+
+/// Operators hear of a limit when this much of it is used.
+const WARNING_PERCENT: u64 = 80;
 
 /// Limits in bytes.
 #[derive(Clone, Copy, Debug)]
@@ -42,11 +46,43 @@ pub(crate) struct Status {
     pub(crate) alarms: Vec<Alarm>,
     /// The leader must not take new reservations.
     pub(crate) is_full: bool,
+    /// A limit that is near.
+    warning: Option<String>,
 }
 
 impl Status {
     fn has(&self, kind: AlarmKind) -> bool {
         self.alarms.iter().any(|alarm| alarm.alarm == kind)
+    }
+
+    /// Without the alarm `restored`, which the placement has sooner.
+    pub(crate) fn problems(&self) -> Vec<ShopProblem> {
+        let of_alarm = |alarm: &Alarm| {
+            let detail = format!("inventory node {}: {}", alarm.node_id, alarm.detail);
+            let (effect, runbook) = match alarm.alarm {
+                AlarmKind::Restored => return None,
+                AlarmKind::NoSpace | AlarmKind::NoMemory => {
+                    return Some(ShopProblem::inventory_full(detail));
+                }
+                AlarmKind::SnapshotFailed => ("the inventory's disk fills up", "disk-full"),
+                AlarmKind::ClockSkew => {
+                    ("holds and quotes may end at the wrong time", "clock-skew")
+                }
+            };
+            let code = alarm.alarm.to_string();
+            Some(ShopProblem::new(&code, effect, detail, runbook))
+        };
+        let mut problems: Vec<_> = self.alarms.iter().filter_map(of_alarm).collect();
+        if self.is_full && !problems.iter().any(|problem| problem.stops_sales) {
+            let detail = "too many inventory nodes lack disk space or memory";
+            problems.push(ShopProblem::inventory_full(detail));
+        }
+        if let Some(warning) = self.warning.as_ref().filter(|_| !self.is_full) {
+            let effect = "checkouts will fail";
+            let problem = ShopProblem::new("inventory_fills_up", effect, warning, "disk-full");
+            problems.push(problem);
+        }
+        problems
     }
 }
 
@@ -186,7 +222,20 @@ impl Monitor {
         metrics::gauge!("inventory_disk_free_bytes").set(free as f64);
         metrics::gauge!("inventory_data_bytes").set(data as f64);
         metrics::gauge!("inventory_memory_bytes").set(memory as f64);
+        let is_near = |used: u64, limit: u64| limit > 0 && used > limit / 100 * WARNING_PERCENT;
+        let warning = if is_near(memory, max_memory) {
+            Some(format!(
+                "the inventory's leader uses {memory} of {max_memory} bytes of memory"
+            ))
+        } else if is_near(data, max_data) || is_near(min_free_disk, free) {
+            Some(format!(
+                "the inventory's leader has {free} bytes free on its disk, and {data} used"
+            ))
+        } else {
+            None
+        };
         self.status.send_replace(Arc::new(Status {
+            warning,
             free_disk: free,
             data,
             alarms,

@@ -25,6 +25,8 @@ storefront_types::declare_messages! {
     too_many_lines(max) = "an order has at most {max} lines";
     payment_failed() =
         "the payment of this order has failed, so the goods must not leave; ask the customer to pay again and mark the order as paid, try the payment again, or cancel the order";
+    order_held(tag) =
+        "this order is on hold after a restore of the database; staff must check it, and remove its tag {tag}";
     parcel_not_found(number) = "the order has no parcel {number}";
     return_not_found(number) = "the order has no return {number}";
     sub_order_required() =

@@ -210,6 +210,7 @@ fn problem(refused: &Refused) -> Problem {
             let reason = "too many addresses got a confirmation for this order; use the contact of the order";
             invalid("contact.email", reason).0
         }
+        Refused::Held { tag } => conflict(messages::order_held(tag)),
         Refused::PaymentLost => {
             let detail = messages::payment_failed();
             conflict(detail.to_owned())

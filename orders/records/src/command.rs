@@ -116,7 +116,17 @@ pub enum Command {
 /// The author of the change that follows a capture.
 pub(crate) const PROVIDER_ACTOR: &str = "payments";
 
-/// An order has at most this many tags.
+/// Holds an order that was open while PostgreSQL lost commits.
+pub const HOLD_TAG: &str = "held-after-restore";
+
+/// The same for an order with traces of a lost cancellation, return or refund.
+pub const REPEAT_TAG: &str = "repeat-after-restore";
+
+pub(crate) fn is_hold(tag: &str) -> bool {
+    [HOLD_TAG, REPEAT_TAG].contains(&tag)
+}
+
+/// An order has at most this many tags, without holds.
 const MAX_TAGS: usize = 20;
 
 /// Returns the new tags in alphabetical order, or `None` if nothing changes.
@@ -127,7 +137,7 @@ pub(crate) fn tagged(
 ) -> Result<Option<Vec<String>>, Refused> {
     let kept = known.iter().filter(|tag| !remove.contains(tag));
     let tags: BTreeSet<&String> = kept.chain(add).collect();
-    if tags.len() > MAX_TAGS {
+    if tags.iter().filter(|tag| !is_hold(tag)).count() > MAX_TAGS {
         return Err(Refused::TooManyTags);
     }
     Ok((!tags.iter().copied().eq(known)).then(|| tags.into_iter().cloned().collect()))
@@ -388,6 +398,10 @@ pub enum Refused {
         status: OrderStatus,
         wanted: &'static str,
         allowed: Vec<&'static str>,
+    },
+    /// See [`HOLD_TAG`].
+    Held {
+        tag: String,
     },
     UnknownLine {
         sku: Sku,

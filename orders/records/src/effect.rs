@@ -73,6 +73,9 @@ pub(crate) struct StockDetail {
     /// See [`places::gains`].
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) gains: Vec<(LocationId, i64)>,
+    /// Units that the inventory got for a change that PostgreSQL has lost. The plan leaves them out.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) offset_units: Option<u32>,
     /// The order has not moved yet. See [`crate::relocation`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) is_tentative: bool,
@@ -110,7 +113,7 @@ fn digest(parts: &[&[u8]]) -> [u8; 32] {
 
 /// Derives the id from the order, its version and the position of the effect, so that a repetition
 /// has the same id.
-fn effect_id(order: OrderId, version: i32, nth: usize) -> Uuid {
+pub(crate) fn effect_id(order: OrderId, version: i32, nth: usize) -> Uuid {
     named(&[
         order.as_bytes(),
         b"effect",
@@ -291,10 +294,23 @@ pub(crate) fn allocation_id(refund: Uuid) -> Uuid {
 /// Returns the command id of a receipt. It contains the time of the plan. After the inventory has
 /// forgotten the command, it therefore refuses the id as too old, and does not add the units again.
 pub(crate) fn receipt_id(effect: Uuid, nth: usize, plan: &Plan) -> CommandId {
+    let time = u128::from(plan.made_at_ms) << (128 - TIME_BITS);
+    let id = timeless_receipt_id(effect, nth).as_u128();
+    CommandId::new(Uuid::from_u128(time | id))
+}
+
+/// A UUIDv7 begins with its time.
+const TIME_BITS: u32 = 48;
+
+pub(crate) fn timeless_receipt_id(effect: Uuid, nth: usize) -> Uuid {
     let hash = digest(&[effect.as_bytes(), b"receipt", &(nth as u64).to_be_bytes()]);
     let mut short = [0; 10];
     short.copy_from_slice(&hash[..10]);
-    CommandId::new(Builder::from_unix_timestamp_millis(plan.made_at_ms, &short).into_uuid())
+    Builder::from_unix_timestamp_millis(0, &short).into_uuid()
+}
+
+pub(crate) fn without_time(receipt: Uuid) -> Uuid {
+    Uuid::from_u128(receipt.as_u128() & (u128::MAX >> TIME_BITS))
 }
 
 /// Returns units to the locations that gave them, but not more than each gave. The rest goes to the

@@ -76,6 +76,26 @@ pub fn code_of(request: &str, secret: &[u8]) -> String {
         .join("-")
 }
 
+/// The id of the command that gives a card its first balance. It begins with the currency, so the
+/// inventory knows all of a card that PostgreSQL has lost.
+fn first_command(card: &str, currency: Currency) -> Uuid {
+    let hash = Sha256::digest(card);
+    let mut id = [0; 16];
+    for (byte, value) in id.iter_mut().zip(currency.as_str().bytes().chain(hash)) {
+        *byte = value;
+    }
+    Uuid::new_v8(id)
+}
+
+/// `None` for any other command than the [first](first_command), and for that of an earlier release.
+pub(crate) fn currency_in(command: Uuid, card: &str) -> Option<Currency> {
+    let currency = str::from_utf8(&command.as_bytes()[..3])
+        .ok()?
+        .parse()
+        .ok()?;
+    (first_command(card, currency) == command).then_some(currency)
+}
+
 /// Names a sold card, so that each attempt issues the same one.
 pub fn sale(order: OrderId, sku: &Sku, nth: u32) -> String {
     format!("order {order} {sku} {nth}")
@@ -231,10 +251,11 @@ pub async fn issue_as(
     let currency = balance.currency();
     let issued = within(async {
         let issue = sqlx::query!(
-            "insert into gift_card (id, currency, amount) values ($1, $2, $3) on conflict do nothing",
+            "insert into gift_card (id, currency, amount, command) values ($1, $2, $3, $4) on conflict do nothing",
             id.as_str(),
             currency.as_str(),
             balance.amount(),
+            first_command(id.as_str(), currency),
         );
         let mut sql = sql.acquire().await?;
         let mut transaction = sql.begin().await?;

@@ -7,7 +7,7 @@ use crate::{
     app::App,
     index_new_words,
     recovery::{
-        claims::Claims, effects::Effects, orders::OrderRecovery, refund::Refunds,
+        claims::Claims, effects::Effects, holds, orders::OrderRecovery, refund::Refunds,
         rewind::RewindGuard, unpaid::run as expire_unpaid,
     },
 };
@@ -35,16 +35,22 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
             settlement: app.settlement.clone(),
         },
     };
-    let guard = RewindGuard {
-        sql: app.states.sql.clone(),
-        store: app.orders.clone(),
-        inventory: app.inventory.clone(),
-    };
+    let guard = RewindGuard::new(
+        app.states.sql.clone(),
+        app.orders.clone(),
+        app.inventory.clone(),
+    );
     jobs.start(
         "rewind",
-        "invoice numbers or licence keys may be on hold",
+        "invoice numbers, licence keys or shipments may be on hold",
         &guard,
         low_priority(RewindGuard::run),
+    );
+    jobs.start_beside_primary(
+        "holds",
+        "orders cannot ship after a restore",
+        &app.settlement,
+        low_priority(holds::run),
     );
     jobs.start_beside_primary(
         "unpaid",

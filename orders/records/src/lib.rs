@@ -45,7 +45,8 @@ pub use booking::{BookingKind, unbooked};
 pub use bulk_actions::{BatchItem, Claim, NewBatch};
 pub use columns::NewOrder;
 pub use command::{
-    Change as OrderChange, Command as OrderCommand, Covers, Refund as WantedRefund, Refused,
+    Change as OrderChange, Command as OrderCommand, Covers, HOLD_TAG, REPEAT_TAG,
+    Refund as WantedRefund, Refused,
 };
 pub(crate) use effect::{EffectBody, Plan, SECOND_SALE, StockDetail, receipt_id, spread};
 pub use gift_cards::{Card, EnteredCard};
@@ -65,7 +66,10 @@ pub use places::Allocation;
 pub use record_error::RecordError;
 pub use recovery::{
     effects::look_again,
+    loss::Loss,
     orders::{OrderRecovery, Pass, record_now},
+    replay::{credit_again_since, withhold_again_since},
+    rewind::RewindGuard,
 };
 pub use relocation::{NotTaken, Relocation};
 pub use routes::routes;

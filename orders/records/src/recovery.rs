@@ -4,7 +4,11 @@
 pub(crate) mod claims;
 mod coupon_use;
 pub(crate) mod effects;
+pub(crate) mod holds;
+pub(crate) mod loss;
+mod lost_restocks;
 pub(crate) mod orders;
 pub(crate) mod refund;
+pub(crate) mod replay;
 pub(crate) mod rewind;
 pub(crate) mod unpaid;

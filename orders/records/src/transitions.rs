@@ -8,7 +8,7 @@ use std::{collections::BTreeSet, sync::Arc};
 
 use catalog_api::Supply;
 use inventory_api::InventoryClient;
-use orders_api::{Contact, UnitsOf, Withdrawal};
+use orders_api::{Contact, TIME_LIMIT, UnitsOf, Withdrawal};
 use orders_db::{Connections, DatabaseError, within};
 use orders_outbox::{OutboxRow, Units, UnitsAt};
 use serde::{Deserialize, Serialize};
@@ -22,8 +22,8 @@ use uuid::Uuid;
 use crate::{
     aggregate::{self, OrderAggregate, lock},
     booking,
-    command::{Change, Command, PROVIDER_ACTOR, Refused},
-    effect::{Effect, effects, with_stock_details},
+    command::{Change, Command, PROVIDER_ACTOR, Refused, is_hold},
+    effect::{Effect, EffectBody, effects, with_stock_details},
     gift_card_refunds::{Claim, book_refund},
     gift_cards::Balances,
     places::{self, Allocation},
@@ -32,6 +32,8 @@ use crate::{
     state::may_confirm_to,
     sub_order_store, unpaid,
 };
+
+const SHOPPER_ACTOR: &str = "shopper";
 
 /// A command on an order, with its author.
 #[derive(Clone, Debug)]
@@ -570,11 +572,46 @@ async fn judge(
         Command::HandOver => aggregate.state.lines.iter().any(|line| line.left() > 0),
         _ => false,
     };
+    let is_unasked = [SHOPPER_ACTOR, TIME_LIMIT].contains(&request.actor.as_str());
+    if (leaves || is_unasked && cancels(&request.command))
+        && let Err(held) = check_hold(sql, aggregate).await?
+    {
+        return Ok(Err(held));
+    }
     if leaves && !aggregate.state.is_paid && has_lost_payment(sql, request.order).await? {
         return Ok(Err(TransitionError::Refused(Refused::PaymentLost)));
     }
     let decided = aggregate.state.decide(&request.command);
     Ok(decided.map_err(TransitionError::Refused))
+}
+
+fn cancels(command: &Command) -> bool {
+    matches!(
+        command.plain(),
+        Command::Cancel | Command::CancelUnits { .. } | Command::Expire
+    )
+}
+
+/// Fails if the goods of an order may have left in an interval that PostgreSQL has lost. They must not
+/// ship again, and only staff may restock them.
+async fn check_hold(
+    sql: &mut PgConnection,
+    order: &OrderAggregate,
+) -> Result<Decided<()>, sqlx::Error> {
+    if order.state.is_cancelled {
+        return Ok(Ok(()));
+    }
+    if let Some(tag) = order.state.tags.iter().find(|tag| is_hold(tag)) {
+        let tag = tag.clone();
+        return Ok(Err(TransitionError::Refused(Refused::Held { tag })));
+    }
+    let is_known = sqlx::query_scalar(
+        "select is_compared_with_inventory() and not exists (select from order_to_hold where order_id = $1)",
+    );
+    Ok(match is_known.bind(order.id.uuid()).fetch_one(sql).await? {
+        true => Ok(()),
+        false => Err(DatabaseError::Unavailable.into()),
+    })
 }
 
 /// Whether an order has a command with this key.
@@ -637,6 +674,11 @@ async fn withdraw(
         Ok(commands) => commands,
         Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
     };
+    if commands.iter().any(cancels)
+        && let Err(held) = check_hold(sql, &aggregate).await?
+    {
+        return Ok(Err(held));
+    }
     // These commands refund only what has not left, so they need no balance of a gift card.
     let last = commands.len() - 1;
     for (nth, command) in commands.into_iter().enumerate() {
@@ -650,7 +692,7 @@ async fn withdraw(
         let request = TransitionRequest {
             order,
             command,
-            actor: "shopper".to_owned(),
+            actor: SHOPPER_ACTOR.to_owned(),
             reason: None,
             key: key.filter(|_| is_last).map(str::to_owned),
             seen: None,
@@ -820,7 +862,14 @@ async fn record(
         provision::want_keys_back(sql, request.order).await?;
     }
     let effects = effects(request.order, &aggregate.priced, &aggregate.state, change);
-    let effects = with_stock_details(effects, &after, &request.command, change);
+    let mut effects = with_stock_details(effects, &after, &request.command, change);
+    for effect in &mut effects {
+        // A database that went back in time uses versions again, and the provider may have another
+        // refund of this one. That counts as an offset.
+        if matches!(effect.body, EffectBody::Refund { .. }) {
+            effect.id = Uuid::new_v4();
+        }
+    }
     write_effects(sql, request.order, version, &effects).await?;
     // The shopper must not be told of a refund, because no money goes back.
     let is_accepted_shortfall =

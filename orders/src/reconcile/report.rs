@@ -20,7 +20,7 @@ const MEANINGS: [(&str, &str); 4] = [
     ),
     (
         "short",
-        "orders since the backup for which the inventory has too few units; count their stock",
+        "orders since the backup for which the inventory had too few units; count their stock",
     ),
 ];
 

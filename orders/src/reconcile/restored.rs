@@ -1,19 +1,23 @@
 //! After a restore, the inventory is older than PostgreSQL. Repeats in the inventory what only
 //! PostgreSQL knows.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::Context;
 use futures_util::TryStreamExt;
 use inventory_api::{
-    BatchRequest, CommandRequest, InventoryClient, OutcomeCode, PurchaseRequest, ReservationCommand,
+    BatchRequest, CommandRequest, InventoryClient, MAX_SHELVES, Outcome, OutcomeCode,
+    PurchaseRequest, ReceiveRequest, ReservationCommand, successor,
 };
-use orders_checkout::{purchase_lines, successor};
-use orders_stock::book_again_since;
+use orders_checkout::purchase_lines;
+use orders_db::Connections;
+use orders_pricing::{is_redemption, virtual_location};
+use orders_records::{credit_again_since, gift_cards::Balances, withhold_again_since};
+use orders_stock::{LostCommands, book_again_since};
 use serde::Serialize;
 use sqlx::{Connection, PgConnection};
 use storefront_service::background_context;
-use storefront_types::{OrderId, Sku};
+use storefront_types::{CommandId, LocationId, Quantity, ReservationId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -28,16 +32,10 @@ const RECORDED_SINCE: &str = "
         array(select quantity from order_item where order_id = shop_order.id order by position)
     from shop_order where recorded_at >= $1 and placed_at >= $1 - interval '7 days'";
 
-/// The services return these units and balances again. The inventory does each of them once.
-const REPEAT: [&str; 2] = [
-    "update order_effect set done_at = null, next_attempt_at = now() where kind = 'restock' and done_at >= $1",
-    "update gift_card set is_active = false where created_at >= $1",
-];
-
 #[derive(Clone, Copy, Debug, Default, Serialize)]
 pub(crate) struct SoldAgain {
     sold_again: u64,
-    /// The inventory has too few units for these orders.
+    /// These orders had units of which neither store knows.
     pub(crate) short: u64,
 }
 
@@ -57,104 +55,176 @@ pub(crate) async fn fence(url: &str, term: u64) -> anyhow::Result<()> {
 }
 
 /// Sells the units of all orders that PostgreSQL has recorded since the backup. Orders that the
-/// inventory knows stay as they are.
+/// inventory knows stay as they are. Whatever adds units comes first, because these orders may have
+/// bought them, and whatever removes units comes last.
 pub(crate) async fn repeat_since(
-    url: &str,
+    (url, pool): (&str, &Connections),
     inventory: &InventoryClient,
     since: OffsetDateTime,
+    restored_at: Option<OffsetDateTime>,
 ) -> anyhow::Result<SoldAgain> {
     let mut sql = PgConnection::connect(url).await?;
-    for statement in REPEAT {
-        sqlx::query(statement).bind(since).execute(&mut sql).await?;
-    }
+    let balances = Balances {
+        sql: pool,
+        inventory,
+    };
     // PostgreSQL may lack payouts to sellers that were sent.
     let hold = sqlx::query("update payout_guard set checked_table = null");
     hold.execute(&mut sql).await?;
-    // Later orders may have bought these units.
-    book_again_since(&mut sql, inventory, since)
-        .await
-        .context("the deliveries since the backup are not in stock yet; repeat the command")?;
+    credit_again_since(&mut sql, balances, since).await?;
+    book_again_since(&mut sql, inventory, since).await?;
+    let mut lost = None;
+    if let Some(after) = restored_at {
+        let commands = LostCommands::read(&mut sql, after).await?;
+        commands.credit(inventory).await?;
+        lost = Some(commands);
+    }
+    let location = sqlx::query_scalar::<_, String>(
+        "select name from stock_location where not is_closed order by name limit 1",
+    );
+    let location = location.fetch_optional(&mut sql).await?;
+    let location = location.and_then(|name| name.parse().ok());
     let mut total = SoldAgain::default();
     let rows = sqlx::query_as::<_, Row>(RECORDED_SINCE)
         .bind(since)
         .fetch(&mut sql);
     let mut batches = rows.try_chunks(BATCH_SIZE).map_err(|error| error.1);
     while let Some(rows) = batches.try_next().await? {
-        let done = sell(inventory, rows)
-            .await
-            .context("the inventory does not answer; repeat the command")?;
+        let done = sell(inventory, rows, location.as_ref()).await?;
         total.sold_again += done.sold_again;
         total.short += done.short;
     }
     drop(batches);
-    // Only now, because the orders have spent from these cards before they were blocked.
-    let withhold = sqlx::query("update gift_card set due_at = now() where adjusted_at >= $1");
-    withhold.bind(since).execute(&mut sql).await?;
+    withhold_again_since(&mut sql, balances, since).await?;
+    if let Some(lost) = lost {
+        lost.debit(&mut sql, inventory).await?;
+    }
     Ok(total)
 }
 
-async fn sell(inventory: &InventoryClient, rows: Vec<Row>) -> anyhow::Result<SoldAgain> {
-    let context = background_context();
-    let confirm = |(id, ..): &Row| {
-        CommandRequest::Confirm(ReservationCommand {
-            id: OrderId::new(*id).into(),
-        })
-    };
-    let known = inventory
-        .reconcile_batch(
-            &context,
-            &BatchRequest {
-                commands: rows.iter().map(confirm).collect(),
-            },
-        )
-        .await?;
-    let mut recorded = Vec::new();
-    let mut purchases = Vec::new();
-    for ((id, skus, quantities), outcome) in rows.into_iter().zip(known) {
-        let id = match outcome.outcome {
-            OutcomeCode::Ok => {
-                recorded.push(OrderId::new(id).into());
-                continue;
-            }
-            // At the time of the backup, the inventory held the units for a payment. It sells
-            // nothing under this id any more.
-            OutcomeCode::Expired | OutcomeCode::AlreadyReleased => successor(OrderId::new(id)),
-            _ => OrderId::new(id),
-        };
-        let units = skus
-            .iter()
-            .zip(quantities)
+async fn run(
+    inventory: &InventoryClient,
+    commands: impl Iterator<Item = CommandRequest>,
+) -> anyhow::Result<Vec<Outcome>> {
+    let commands: Vec<_> = commands.collect();
+    if commands.is_empty() {
+        return Ok(Vec::new());
+    }
+    let batch = BatchRequest { commands };
+    Ok(inventory
+        .reconcile_batch(&background_context(), &batch)
+        .await?)
+}
+
+async fn sell(
+    inventory: &InventoryClient,
+    rows: Vec<Row>,
+    location: Option<&LocationId>,
+) -> anyhow::Result<SoldAgain> {
+    let purchase = |(id, skus, quantities): Row| {
+        let units = skus.iter().zip(quantities);
+        let units = units
             .filter_map(|(sku, units)| Some((Sku::parse(sku).ok()?, u32::try_from(units).ok()?)));
-        purchases.push(PurchaseRequest {
-            id: id.into(),
+        PurchaseRequest {
+            id: ReservationId::new(id),
             lines: purchase_lines(units),
             memo: None,
+        }
+    };
+    let mut lost: Vec<PurchaseRequest> = rows.into_iter().map(purchase).collect();
+    let mut recorded = Vec::new();
+    // An earlier run may have sold an order under the successor of its id.
+    let ids: [fn(ReservationId) -> ReservationId; 2] = [|id| id, successor];
+    for id_of in ids {
+        let confirm = |one: &PurchaseRequest| {
+            CommandRequest::Confirm(ReservationCommand { id: id_of(one.id) })
+        };
+        let mut known = run(inventory, lost.iter().map(confirm)).await?.into_iter();
+        lost.retain(|one| {
+            let is_known = known.next().map(|done| done.outcome) == Some(OutcomeCode::Ok);
+            recorded.extend(is_known.then(|| id_of(one.id)));
+            !is_known
         });
     }
-    let mut done = SoldAgain::default();
-    if !purchases.is_empty() {
-        let commands = purchases
-            .iter()
-            .cloned()
-            .map(CommandRequest::Purchase)
-            .collect();
-        for (purchase, outcome) in purchases.iter().zip(
-            inventory
-                .reconcile_batch(&context, &BatchRequest { commands })
-                .await?,
-        ) {
-            if outcome.outcome == OutcomeCode::Ok {
-                recorded.push(purchase.id);
-                done.sold_again += u64::from(!outcome.replayed);
-            } else {
-                eprintln!(
-                    "order {}: the inventory cannot sell its units again ({:?})",
-                    purchase.id, outcome.outcome
-                );
-                done.short += 1;
+    let mut done = SoldAgain {
+        sold_again: 0,
+        short: top_up(inventory, &lost, location).await?,
+    };
+    // The inventory sells nothing under the id of an ended hold or of a refusal, or under a very old one.
+    for id_of in ids {
+        let purchase = |one: &PurchaseRequest| {
+            CommandRequest::Purchase(PurchaseRequest {
+                id: id_of(one.id),
+                ..one.clone()
+            })
+        };
+        let mut sold = run(inventory, lost.iter().map(purchase)).await?.into_iter();
+        lost.retain(|one| {
+            let is_sold = sold.next().map(|done| done.outcome) == Some(OutcomeCode::Ok);
+            recorded.extend(is_sold.then(|| id_of(one.id)));
+            done.sold_again += u64::from(is_sold);
+            !is_sold
+        });
+    }
+    for one in &lost {
+        eprintln!(
+            "order {}: the inventory cannot sell its units again",
+            one.id
+        );
+        done.short += 1;
+    }
+    inventory
+        .acknowledge(&background_context(), recorded)
+        .await?;
+    Ok(done)
+}
+
+/// These sales have happened, so their units existed. Adds those that the inventory lacks, which leaves
+/// none on sale. Returns the number of orders with such goods. `location` is for an unknown SKU.
+async fn top_up(
+    inventory: &InventoryClient,
+    sales: &[PurchaseRequest],
+    location: Option<&LocationId>,
+) -> anyhow::Result<u64> {
+    let context = background_context();
+    let mut lacking: BTreeMap<Sku, (u64, Option<LocationId>)> = BTreeMap::new();
+    for line in sales.iter().flat_map(|sale| &sale.lines) {
+        lacking.entry(line.sku.clone()).or_default().0 += u64::from(line.quantity.get());
+    }
+    let skus: Vec<Sku> = lacking.keys().cloned().collect();
+    for skus in skus.chunks(MAX_SHELVES) {
+        for shelf in inventory.shelves(&context, skus).await?.items {
+            if let Some((units, at)) = lacking.get_mut(&shelf.stock.sku) {
+                *units = units.saturating_sub(shelf.stock.available());
+                *at = shelf.stock.locations.first().map(|at| at.location.clone());
             }
         }
     }
-    inventory.acknowledge(&context, recorded).await?;
-    Ok(done)
+    lacking.retain(|_, (units, _)| *units > 0);
+    for (sku, (units, at)) in &lacking {
+        let usual = location.filter(|_| !is_redemption(sku));
+        let at = at.as_ref().or(usual).cloned().or_else(virtual_location);
+        let request = ReceiveRequest {
+            id: CommandId::new(Uuid::now_v7()),
+            sku: sku.clone(),
+            location: at.context("no location")?,
+            quantity: Quantity::new(u32::try_from(*units)?)?,
+        };
+        inventory.receive(&context, &request).await?;
+    }
+    let mut short = 0;
+    for sale in sales {
+        let skus = sale.lines.iter().map(|line| &line.sku);
+        let goods = skus.filter(|sku| lacking.contains_key(sku) && !is_redemption(sku));
+        let goods: Vec<&str> = goods.map(Sku::as_str).collect();
+        if !goods.is_empty() {
+            let goods = goods.join(", ");
+            eprintln!(
+                "order {}: the inventory had too few units of {goods}",
+                sale.id
+            );
+            short += 1;
+        }
+    }
+    Ok(short)
 }

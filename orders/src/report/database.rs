@@ -1,13 +1,16 @@
 //! Measures the round trip to PostgreSQL's primary, and reads the state of its standbys.
 
-use std::time::Duration;
+use std::{collections::BTreeMap, time::Duration};
 
 use anyhow::{Context, ensure};
 use orders_db::{Connections, DatabaseError, scaled};
 use sqlx::{Executor, PgConnection};
 use storefront_service::{Readiness, jobs::Job};
 use storefront_tls::failover::{DatabaseReport, Standby};
-use tokio::time::{Instant, timeout};
+use tokio::{
+    sync::Mutex,
+    time::{Instant, timeout},
+};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
@@ -24,7 +27,8 @@ const SLOW: Duration = Duration::from_millis(400);
 /// standby that is still connecting have no `flush_lsn`.
 const STANDBYS: &str = "
     select nullif(current_setting('storefront.region', true), ''), application_name, coalesce(sync_state in ('sync', 'quorum'), false),
-        pg_wal_lsn_diff(pg_current_wal_flush_lsn(), flush_lsn)::bigint, (extract(epoch from flush_lag) * 1000)::bigint
+        pg_wal_lsn_diff(pg_current_wal_flush_lsn(), coalesce(replay_lsn, flush_lsn))::bigint,
+        (extract(epoch from greatest(flush_lag, replay_lag)) * 1000)::bigint, replay_lsn::text
     from (select) one left join pg_stat_replication on state is null or flush_lsn is not null
     order by application_name limit 16";
 
@@ -34,12 +38,19 @@ type Row = (
     bool,
     Option<i64>,
     Option<i64>,
+    Option<String>,
 );
+
+/// For each standby that is behind: its replay position, and since when it has been there. PostgreSQL
+/// measures a lag only when the position moves.
+type Positions = BTreeMap<String, (Option<String>, Instant)>;
 
 /// Never returns.
 pub(super) async fn measure_regularly((sql, readiness): (Connections, Readiness), job: Job) {
+    let positions = Mutex::default();
     let pass = || async {
-        let measured = timeout(scaled(TIMEOUT), measure(&sql)).await;
+        let positions = &mut *positions.lock().await;
+        let measured = timeout(scaled(TIMEOUT), measure(&sql, positions)).await;
         let measured = measured.context("PostgreSQL does not answer").flatten();
         if let Ok(database) = &measured {
             publish(database);
@@ -50,19 +61,28 @@ pub(super) async fn measure_regularly((sql, readiness): (Connections, Readiness)
     job.every(POLL_INTERVAL, pass).await;
 }
 
-async fn measure(sql: &Connections) -> anyhow::Result<DatabaseReport> {
+async fn measure(sql: &Connections, positions: &mut Positions) -> anyhow::Result<DatabaseReport> {
     ensure!(!orders_db::is_unavailable(), DatabaseError::Unavailable);
     let mut held = sql.acquire_warm().await?;
     let round_trip = round_trip(&mut held).await?;
     let rows: Vec<Row> = sqlx::query_as(STANDBYS).fetch_all(&mut *held).await?;
     sql.keep_warm(held);
     let primary_region = rows.first().and_then(|(region, ..)| region.clone());
-    let standby = |(_, name, is_synchronous, bytes, ms): Row| {
+    let before = std::mem::take(positions);
+    let standby = |(_, name, is_synchronous, bytes, ms, position): Row| {
+        let name = name?;
+        let mut lag_ms = ms.map(|ms| ms.max(0).cast_unsigned());
+        if bytes > Some(0) {
+            let unmoved = before.get(&name).filter(|(last, _)| *last == position);
+            let since = unmoved.map_or_else(Instant::now, |(_, since)| *since);
+            lag_ms = lag_ms.max(since.elapsed().as_millis().try_into().ok());
+            positions.insert(name.clone(), (position, since));
+        }
         Some(Standby {
-            name: name?,
+            name,
             is_synchronous,
             lag_bytes: bytes.map(|bytes| bytes.max(0).cast_unsigned()),
-            lag_ms: ms.map(|ms| ms.max(0).cast_unsigned()),
+            lag_ms,
         })
     };
     Ok(DatabaseReport {

@@ -3,13 +3,14 @@
 
 use std::{pin::pin, time::Duration};
 
-use anyhow::{bail, ensure};
-use inventory_api::{InstanceReport, InventoryClient, Placement};
+use anyhow::bail;
+use inventory_api::{InstanceReport, InventoryClient, LeaderStatus};
+use orders_checkout::Carts;
 use orders_payments::Payments;
 use storefront_service::{Readiness, background_context, jobs::Job};
 use storefront_tls::{
     Tls,
-    failover::{Distances, primary_region},
+    failover::{Distances, ShopProblem, primary_region},
 };
 use time::OffsetDateTime;
 use tokio::{sync::watch, time::timeout};
@@ -33,6 +34,7 @@ pub(super) struct Reporter {
     inventory: InventoryClient,
     tls: Option<Tls>,
     payments: Payments,
+    carts: Carts,
     readiness: Readiness,
     is_far: watch::Sender<bool>,
 }
@@ -40,7 +42,7 @@ pub(super) struct Reporter {
 impl Reporter {
     pub(super) fn new(
         (inventory, tls): (&InventoryClient, Option<Tls>),
-        payments: &Payments,
+        (payments, carts): (&Payments, &Carts),
         readiness: &Readiness,
         is_far: watch::Sender<bool>,
     ) -> Self {
@@ -49,6 +51,7 @@ impl Reporter {
             inventory: inventory.clone().with_deadline(DEADLINE),
             tls,
             payments: payments.clone(),
+            carts: carts.clone(),
             readiness: readiness.clone(),
             is_far,
         }
@@ -78,15 +81,17 @@ impl Reporter {
             } else {
                 0
             };
-            let placement = exchanged.as_ref().ok();
+            let placement = exchanged.as_ref().ok().map(|status| &status.placement);
             let reports = placement.map_or(&[][..], |placement| &placement.reports);
-            let no_leader = exchanged.as_ref().err().map(|error| format!("{error:#}"));
-            let cannot_sell = no_leader.or_else(|| self.payments.missing_setting());
+            let problems = self.problems(&exchanged);
+            let cause = problems.iter().find(|problem| problem.stops_sales);
+            let cannot_sell = cause.map(|cause| cause.detail.clone());
             self.readiness
                 .report_problem("checkouts", cannot_sell.clone());
             let region = self.readiness.with_report(|report| {
                 report.lacks_leader = exchanged.is_err();
                 report.cannot_sell = cannot_sell;
+                report.problems = problems;
                 report.is_steady = quick == STEADY_AFTER;
                 if let Some(placement) = placement {
                     report.drained.clone_from(&placement.drained);
@@ -112,31 +117,49 @@ impl Reporter {
         }
     }
 
-    /// Fails if this instance cannot sell.
-    async fn exchange(&self) -> anyhow::Result<Placement> {
+    fn problems(&self, exchanged: &anyhow::Result<LeaderStatus>) -> Vec<ShopProblem> {
+        let mut problems = Vec::new();
+        match exchanged {
+            Err(error) => problems.push(ShopProblem::no_leader(format!("{error:#}"))),
+            Ok(status) => {
+                let detail = "the inventory was restored, and sells nothing until `orders reconcile` has run, \
+                    and `orders resume` if PostgreSQL was restored too";
+                let restored = |_| ShopProblem::stopping_sales("restored", detail, "quorum-loss");
+                problems.extend(status.placement.restored_at.map(restored));
+                problems.extend(status.problems.iter().cloned());
+            }
+        }
+        if let Some(reason) = self.payments.missing_setting() {
+            let problem = ShopProblem::stopping_sales("no_provider", reason, "payments-refused");
+            problems.push(problem);
+        }
+        if self.carts.lacks_redis() && orders_db::is_unavailable() {
+            let detail = "neither Redis nor PostgreSQL answers, so there are no carts";
+            let problem = ShopProblem::stopping_sales("no_carts", detail, "redis-loss");
+            problems.push(problem);
+        }
+        problems
+    }
+
+    async fn exchange(&self) -> anyhow::Result<LeaderStatus> {
         let not_after = self.tls.as_ref().and_then(Tls::not_after);
-        let report = self.readiness.with_report(|report| {
+        self.readiness.with_report(|report| {
             report.certificate_not_after = not_after;
             report.ca_not_after = self.tls.as_ref().and_then(Tls::ca_not_after);
-            report.clone()
         });
         let report = InstanceReport {
             instance: self.instance,
-            report,
+            report: self.readiness.report(),
         };
         let now = OffsetDateTime::now_utc().unix_timestamp().cast_unsigned();
-        let placement = match self.inventory.report(&background_context(), &report).await {
+        let context = background_context();
+        match self.inventory.exchange_reports(&context, &report).await {
             Err(_) if not_after.is_some_and(|end| end < now) => {
                 bail!("the certificate for the inventory has expired; renew it")
             }
             // A leader of an earlier release knows no reports.
-            placement => placement?.unwrap_or_default(),
-        };
-        ensure!(
-            placement.restored_at.is_none(),
-            "the inventory was restored, and sells nothing until `orders reconcile` has run"
-        );
-        Ok(placement)
+            status => Ok(status?.unwrap_or_default()),
+        }
     }
 }
 

@@ -1,6 +1,8 @@
 //! The complete history of stock, and the reorder points. The inventory forgets a movement after
 //! two days, so PostgreSQL gets a copy of each one.
 
+pub(crate) mod replay;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,

@@ -20,6 +20,7 @@ mod shelf_history;
 pub use app::App;
 pub use digital::Digital;
 pub use history::StockHistory;
+pub use history::replay::LostCommands;
 pub use incoming::{Deliveries, Receipts, book_again_since};
 pub use jobs::start_jobs;
 pub use routes::routes;

@@ -1,5 +1,7 @@
 //! PostgreSQL goes back in time, as after a restore or the promotion of a standby that lagged.
 
+mod model;
+
 use std::process::Command;
 
 use guarantees::{Violation, limits::check_key_holders};

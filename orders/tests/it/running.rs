@@ -4,7 +4,7 @@ use std::{net::SocketAddr, path::PathBuf, process::Command, sync::LazyLock};
 
 use clap::Parser;
 use inventory_api::{
-    AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest, Stock,
+    AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest, Stock, paths::admin,
 };
 use inventory_raft::RaftListener;
 use reqwest::Method;
@@ -123,6 +123,41 @@ impl Running {
         })
         .await;
         running
+    }
+
+    /// Saves a snapshot of the inventory, as `inventoryctl snapshot save` does.
+    pub(crate) async fn save_inventory(&self) -> PathBuf {
+        let node = Client::new(&self.inventory_address);
+        let index = async |name: &str| node.read(admin::STATUS).await[name].as_u64().unwrap();
+        let applied = index("applied_index").await;
+        node.post(admin::SNAPSHOT, json!({})).await.expect(200);
+        until("the snapshot", async || {
+            index("snapshot_index").await >= applied
+        })
+        .await;
+        let download = node.get(admin::SNAPSHOT).stream().await.unwrap();
+        let file = self.folder.path().join("snapshot");
+        std::fs::write(&file, download.bytes().await.unwrap()).unwrap();
+        file
+    }
+
+    /// Gives the next `orders` a new inventory with the state of a snapshot.
+    pub(crate) async fn restore_inventory(&mut self, file: PathBuf) {
+        let data_dir = self.folder.path().join("restored");
+        let [client, raft] = [(); 2].map(|()| free_address());
+        let restore = inventory_raft::Restore {
+            file,
+            data_dir: data_dir.clone(),
+            cluster_id: "test".to_owned(),
+            node_id: 1,
+            peers: vec![format!("1=eu@{client}@{raft}").parse().unwrap()],
+        };
+        inventory_raft::restore(&restore).await.unwrap();
+        let mut line = single_node("test", &data_dir, client, raft);
+        line.retain(|flag| flag != "--bootstrap");
+        run_inventory(line, &self.stop).await;
+        self.inventory_address = client.to_string();
+        self.inventory = InventoryClient::new(vec![client.to_string()]);
     }
 
     /// Publishes a product with one SKU. `in_advance` limits how many the shop sells before it has
@@ -362,7 +397,11 @@ pub(crate) fn context() -> CallContext {
 
 async fn start_inventory(data: PathBuf, stop: &CancellationToken) -> String {
     let [client, raft] = [(); 2].map(|()| free_address());
-    let line = single_node("test", &data, client, raft);
+    run_inventory(single_node("test", &data, client, raft), stop).await;
+    client.to_string()
+}
+
+async fn run_inventory(line: Vec<String>, stop: &CancellationToken) {
     let config = inventory_raft::Config::parse_from(line);
     let listeners = config.listen.bind().await.unwrap();
     let raft = RaftListener::bind(&config).await.unwrap();
@@ -372,7 +411,6 @@ async fn start_inventory(data: PathBuf, stop: &CancellationToken) -> String {
             .await
             .unwrap()
     });
-    client.to_string()
 }
 
 async fn import(csv: PathBuf, products: &str, url: &str) {

@@ -101,7 +101,7 @@ async fn after_a_network_failure_orders_are_recorded_and_the_pool_has_all_its_co
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_region_without_postgresql_and_the_inventory_starts_no_cart() {
+async fn a_region_without_postgresql_and_the_inventory_keeps_its_carts() {
     let mut running = Running::start().await;
     let proxy = Proxy::to(&running.database_url).await;
     running.timeout_scale = 1;
@@ -113,18 +113,6 @@ async fn a_region_without_postgresql_and_the_inventory_starts_no_cart() {
     shopper.fill(&[("LAMP", 1)]).await;
     proxy.drop_packets();
     let line = json!({"sku": "LAMP", "quantity": 1});
-    eventually("a refusal of new carts", async || {
-        let guest = new_guest(&orders);
-        (guest
-            .post("/v1/cart/add", &line)
-            .try_send()
-            .await
-            .ok()?
-            .status
-            == 503)
-            .then_some(())
-    })
-    .await;
     let (status, cart) = shopper.post("/v1/cart/add", &line).await.parts();
     assert_eq!(status, 200, "an older cart can change: {cart}");
     assert_eq!(shopper.check_out().await.0, 503);

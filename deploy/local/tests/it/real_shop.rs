@@ -211,6 +211,13 @@ pub(crate) async fn opens_a_shop(program: &Path) {
     user.succeeds(&restore);
     user.set(&[("TOPOLOGY", "three-regions")]);
     user.succeeds("up --detach");
+    user.fails("doctor", 4, "orders resume");
+    eventually("the interval", async || {
+        let said = text(&user.run("resume"));
+        said.contains("no store knows what happened").then_some(())
+    })
+    .await;
+    user.succeeds("resume --skip-numbers 10");
     user.is_healthy().await;
     browser.sign_in_again();
     browser.finds_the_sale(&order);

@@ -5,8 +5,8 @@ use time::OffsetDateTime;
 
 use super::{Called, InventoryClient, encode};
 use crate::{
-    Accepted, BatchRequest, BatchResponse, InstanceReport, Outcome, Placement, Reservation,
-    paths::admin,
+    Accepted, BatchRequest, BatchResponse, InstanceReport, LeaderStatus, Outcome, Placement,
+    Reservation, SkuMovement, Watermark, paths::admin,
 };
 
 impl InventoryClient {
@@ -21,6 +21,15 @@ impl InventoryClient {
         context: &CallContext,
         report: &InstanceReport,
     ) -> Called<Option<Placement>> {
+        self.post_if_known(context, admin::REPORTS, report).await
+    }
+
+    /// Like [`Self::report`], with the problems of the inventory.
+    pub async fn exchange_reports(
+        &self,
+        context: &CallContext,
+        report: &InstanceReport,
+    ) -> Called<Option<LeaderStatus>> {
         self.post_if_known(context, admin::REPORTS, report).await
     }
 
@@ -51,17 +60,43 @@ impl InventoryClient {
         since: OffsetDateTime,
         cursor: Option<&str>,
     ) -> Called<Option<Page<Reservation>>> {
-        let from = cursor.map_or_else(
-            || format!("since_s={}", since.unix_timestamp().max(0)),
-            |cursor| format!("cursor={}", encode(cursor)),
-        );
-        self.find(context, &format!("{}?{from}", admin::KEPT_MEMOS), false)
-            .await
+        let path = page_since(admin::KEPT_MEMOS, since, cursor);
+        self.find(context, &path, false).await
+    }
+
+    /// Like [`Self::kept_memos`], for the movements that no reservation has made.
+    pub async fn stock_commands(
+        &self,
+        context: &CallContext,
+        since: OffsetDateTime,
+        cursor: Option<&str>,
+    ) -> Called<Option<Page<SkuMovement>>> {
+        let path = page_since(admin::STOCK_COMMANDS, since, cursor);
+        self.find(context, &path, false).await
+    }
+
+    /// An earlier release has the watermark 0.
+    pub async fn watermark(&self, context: &CallContext) -> Called<Watermark> {
+        let found = self.find(context, admin::WATERMARK, false).await?;
+        Ok(found.unwrap_or_default())
+    }
+
+    /// Does nothing while a member runs an earlier release.
+    pub async fn raise_watermark(&self, context: &CallContext, to: Watermark) -> Called<()> {
+        let raised = self.post_if_known::<_, Accepted>(context, admin::WATERMARK, &to);
+        raised.await.map(drop)
     }
 
     /// Ignores leaders of earlier terms from now on. A restored cluster begins with a higher term
     /// than the old one can reach, so this fences the old one.
     pub fn require_term(&self, term: u64) {
         self.members.require_term(term);
+    }
+}
+
+fn page_since(path: &str, since: OffsetDateTime, cursor: Option<&str>) -> String {
+    match cursor {
+        Some(cursor) => format!("{path}?cursor={}", encode(cursor)),
+        None => format!("{path}?since_s={}", since.unix_timestamp().max(0)),
     }
 }

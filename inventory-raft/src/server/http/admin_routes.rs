@@ -75,6 +75,11 @@ pub(super) fn routes() -> Router<Arc<Api>> {
         )
         .route(paths::RECONCILED, post(recovery_routes::reconciled))
         .route(paths::KEPT_MEMOS, get(recovery_routes::kept_memos))
+        .route(paths::STOCK_COMMANDS, get(recovery_routes::stock_commands))
+        .route(
+            paths::WATERMARK,
+            get(recovery_routes::watermark).post(recovery_routes::raise_watermark),
+        )
         .route(paths::STATE_HASH, get(state_hash));
     for_operators.merge(for_backups).merge(for_everyone)
 }

@@ -28,7 +28,7 @@ const MAX_STALENESS_MS: u64 = 2_000;
 type Answer = Result<Response, Response>;
 
 /// Only the leader hears from all members.
-fn check_known(api: &Api) -> Result<(), Response> {
+pub(super) fn check_known(api: &Api) -> Result<(), Response> {
     if api.node.is_leader() && api.node.check_known(CHECKOUT_SET).is_err() {
         let detail = "a member may run an earlier release, which knows no checkouts. Upgrade all nodes of the inventory";
         let problem = Problem::new(ProblemType::NotFound).detail(detail);

@@ -231,7 +231,7 @@ fn balance(of: Balance) -> inventory_api::Balance {
     }
 }
 
-fn movement(of: &Movement) -> inventory_api::Movement {
+pub(super) fn movement(of: &Movement) -> inventory_api::Movement {
     inventory_api::Movement {
         version: of.version,
         at: clock::date(of.at),

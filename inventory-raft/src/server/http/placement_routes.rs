@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
-use inventory_api::{InstanceReport, Placement, PlacementChange};
+use inventory_api::{InstanceReport, LeaderStatus, Placement, PlacementChange};
 use storefront_service::StrictJson;
 
 use super::{api::Api, error};
@@ -26,7 +26,8 @@ pub(super) async fn placement(State(api): State<Arc<Api>>) -> Answer {
         term: view.term,
         leader_region: Some(api.region.clone()),
     };
-    Ok(error::found(placement, &view))
+    let status = LeaderStatus::new(placement, api.monitor.status().problems());
+    Ok(error::found(status, &view))
 }
 
 pub(super) async fn report(

@@ -67,11 +67,18 @@ impl Balances<'_> {
             quantity: Quantity::new(u32::try_from(amount)?)?,
         };
         let context = background_context();
-        let outcome = self.inventory.receive(&context, &request).await?.outcome;
-        ensure!(
-            outcome == OutcomeCode::Ok,
-            "the inventory refused the first balance: {outcome}"
-        );
+        // The inventory forgets commands, and PostgreSQL may have lost that it sent this one.
+        let stock = self
+            .inventory
+            .stock(&context, &request.sku, Consistency::Linearizable);
+        let received = stock.await?.map_or(0, |stock| stock.totals.received);
+        if received < amount.unsigned_abs() {
+            let outcome = self.inventory.receive(&context, &request).await?.outcome;
+            ensure!(
+                outcome == OutcomeCode::Ok,
+                "the inventory refused the first balance: {outcome}"
+            );
+        }
         let done = sqlx::query("update gift_card set is_active = true where id = $1");
         within(done.bind(card).execute(self.sql)).await?;
         Ok(())

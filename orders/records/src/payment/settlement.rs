@@ -1,7 +1,7 @@
 //! Captures and refunds the payments of recorded orders.
 
 use orders_api::messages;
-use orders_db::DatabaseError;
+use orders_db::{DatabaseError, within};
 use orders_payments::{Captured, PaymentError, PaymentState, Payments, Refund, Refunded, Voided};
 use storefront_types::OrderId;
 use uuid::Uuid;
@@ -103,10 +103,18 @@ impl Settlement {
         if refund.amount.amount() == 0 {
             return Ok(GivenBack::Refunded);
         }
-        if !self.offset(order, reference).await?.contains(&refund.id) {
+        let outflow = self.payments.outflow(order, reference).await?;
+        let open = offsets::apply(&self.store.sql, order, &outflow).await?;
+        if !open.contains(&refund.id) {
             return Ok(GivenBack::Offset);
         }
-        let refunded = match self.payments.refund(reference, refund).await {
+        // PostgreSQL may have lost the first attempt, and the provider its idempotency key.
+        let is_sent = outflow.refunds.iter().any(|(id, _)| *id == Some(refund.id));
+        let refund = Refund {
+            is_repeated: refund.is_repeated || is_sent,
+            ..refund.clone()
+        };
+        let refunded = match self.payments.refund(reference, &refund).await {
             Err(error @ PaymentError::Refused(_)) => {
                 return Err(SettlementError::RefundRefused(error));
             }
@@ -139,15 +147,37 @@ impl Settlement {
         }
     }
 
-    /// See [`offsets`]. Returns the refunds that are still to be sent or completed.
-    async fn offset(
-        &self,
-        order: OrderId,
-        reference: Option<&str>,
-    ) -> Result<Vec<Uuid>, SettlementError> {
+    /// The money that the shop has refunded for changes that PostgreSQL has lost. From now on, it counts
+    /// in the order's balance.
+    pub(crate) async fn unknown_refunds(&self, order: OrderId) -> Result<i64, SettlementError> {
+        let known = self.store.find(order).await?;
+        let is_own = |known: &Known| !known.is_voided && known.provider == self.payments.name();
+        let Some(known) = known.filter(is_own) else {
+            return Ok(0);
+        };
+        let reference = known.reference.as_deref();
+        let outflow = match self.payments.outflow(order, reference).await {
+            Err(PaymentError::Refused(_)) => return Ok(0),
+            outflow => outflow?,
+        };
+        match known.is_captured {
+            true => drop(offsets::apply(&self.store.sql, order, &outflow).await?),
+            // A cancellation before the capture has voided the payment.
+            false => self.check(order).await?,
+        }
+        let stored =
+            sqlx::query_scalar::<_, Uuid>("select id from order_effect where order_id = $1");
+        let stored = within(stored.bind(order.uuid()).fetch_all(&self.store.sql)).await?;
+        let refunds = outflow.refunds.iter();
+        let unknown = refunds.filter(|(id, _)| id.is_some_and(|id| !stored.contains(&id)));
+        Ok(unknown.map(|(_, amount)| amount).sum())
+    }
+
+    /// See [`offsets`].
+    async fn offset(&self, order: OrderId, reference: Option<&str>) -> Result<(), SettlementError> {
         let outflow = self.payments.outflow(order, reference).await?;
-        let open = offsets::apply(&self.store.sql, order, &outflow).await?;
-        Ok(open)
+        offsets::apply(&self.store.sql, order, &outflow).await?;
+        Ok(())
     }
 
     /// Looks at a payment that still waits for its capture, and notes if the provider has cancelled

@@ -22,6 +22,7 @@ use uuid::Uuid;
 
 use super::{
     coupon_use,
+    lost_restocks::{self, Offset},
     refund::{self, RefundDue, Refunds},
 };
 use crate::{
@@ -79,6 +80,8 @@ enum NotDone {
     Accepted,
     #[error("the capture will leave this amount out")]
     AfterCapture,
+    #[error("PostgreSQL has not been compared with the inventory since its start")]
+    Uncompared,
 }
 
 /// An effect that needs no further attempt.
@@ -98,6 +101,7 @@ impl NotDone {
         match self {
             Self::Accepted => ACCEPTED_S,
             Self::AfterCapture => MAX_WAIT_S,
+            Self::Uncompared => 1,
             Self::Database(_) | Self::Later(_) => {
                 (1_i64 << effect.attempts.clamp(0, 20)).min(longest_s)
             }
@@ -127,7 +131,7 @@ impl Effects {
                     metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "done").increment(1);
                     skip_failed(effect.order, done(&self.states.sql, effect, result).await);
                 }
-                Err(waits @ NotDone::AfterCapture) => {
+                Err(waits @ (NotDone::AfterCapture | NotDone::Uncompared)) => {
                     skip_failed(
                         effect.order,
                         put_off(&self.states.sql, effect, &waits).await,
@@ -179,16 +183,28 @@ impl Effects {
                 detail,
             } => {
                 let ids = (effect.id, effect.order);
-                coupon_use::keep_if_not_free(&self.states.sql, ids, (sku, *quantity)).await?;
-                let plan = self
-                    .plan(
-                        &context,
-                        effect,
-                        (sku, *quantity),
-                        location.as_ref(),
-                        detail,
-                    )
-                    .await?;
+                let offset = lost_restocks::offset(&self.states.sql, ids, (sku, *quantity));
+                let Offset::Units(offset) = offset.await? else {
+                    return Err(NotDone::Uncompared);
+                };
+                let rest = quantity.saturating_sub(offset);
+                // The lost plan may have had the usual time, and so the same ids.
+                let mut plan = Plan {
+                    parts: Vec::new(),
+                    made_at_ms: unix_ms(OffsetDateTime::now_utc()),
+                };
+                if rest > 0 {
+                    coupon_use::keep_if_not_free(&self.states.sql, ids, (sku, rest)).await?;
+                    let whole = self.plan(&context, effect, (sku, rest), location.as_ref(), detail);
+                    let whole = whole.await?;
+                    plan = match offset {
+                        0 => whole,
+                        _ => Plan {
+                            parts: whole.parts,
+                            ..plan
+                        },
+                    };
+                }
                 let plan = keep_plan(&self.states.sql, effect.id, &plan).await?;
                 orders_db::fault::after("plan");
                 self.receive(&context, effect.id, sku, &plan)
@@ -482,8 +498,11 @@ async fn plan_time_ms(sql: &Connections, effect: &Claimed) -> Result<u64, Databa
     let changed_at = within(changed_at.fetch_optional(sql)).await?;
     let now = OffsetDateTime::now_utc();
     let time = changed_at.filter(|at| (now - *at).abs() < SAME_PLAN_TIME);
-    let ms = time.unwrap_or(now).unix_timestamp_nanos() / 1_000_000;
-    Ok(u64::try_from(ms).unwrap_or_default())
+    Ok(unix_ms(time.unwrap_or(now)))
+}
+
+fn unix_ms(time: OffsetDateTime) -> u64 {
+    u64::try_from(time.unix_timestamp_nanos() / 1_000_000).unwrap_or_default()
 }
 
 /// Stores the plan unless there is one already. Returns the stored plan.
@@ -564,7 +583,8 @@ async fn put_off(
     error: &NotDone,
 ) -> Result<(), DatabaseError> {
     let wait_s = error.wait_s(effect);
-    let error = (!matches!(error, NotDone::AfterCapture)).then(|| error.to_string());
+    let error =
+        (!matches!(error, NotDone::AfterCapture | NotDone::Uncompared)).then(|| error.to_string());
     let update = sqlx::query!(
         "update order_effect set last_error = $2, next_attempt_at = now() + $3::bigint * interval '1 second' where id = $1 and done_at is null",
         effect.id,

@@ -1,33 +1,35 @@
-//! Notices that PostgreSQL went back in time, and records the lost orders again from the memos that
-//! the inventory keeps.
+//! Notices that PostgreSQL went back in time, and repairs what the inventory still knows.
 //!
-//! Each new incarnation of the database is compared with the inventory. Until then, the trigger
-//! `hold_after_rewind` holds licence keys and invoice numbers.
+//! A checkpoint follows each write within a second, and the inventory keeps the newest one as its
+//! watermark. Each new incarnation of the database is compared with that. Until then, invoice numbers,
+//! licence keys, restocks and shipments wait.
+
+mod ledger;
 
 use std::time::Duration;
 
-use anyhow::ensure;
+use anyhow::bail;
 use futures_util::future::try_join_all;
-use inventory_api::{DEFAULT_DEADLINE, InventoryClient, Reservation};
+use inventory_api::{DEFAULT_DEADLINE, InventoryClient, Reservation, Watermark};
 use orders_db::{Connections, within};
-use sqlx::{Connection, PgConnection};
+use sqlx::{Connection, Executor, PgConnection};
 use storefront_service::{background_context, jobs::Job};
 use time::OffsetDateTime;
+use tokio::sync::Mutex;
 use uuid::Uuid;
 
-use super::orders::record;
+use super::{loss::Loss, orders::record};
 use crate::OrderStore;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
-/// A comparison reads the orders of this time before the last state that the database knows.
+/// Even an idle database gets a checkpoint this often, because a comparison reads everything since.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The clocks of PostgreSQL and the inventory differ by less.
 const MAX_SKEW: Duration = Duration::from_secs(60);
 
-const NOTE: &str = "The database lost this order in a restore or a failover, and the shop recorded it again as it was placed. \
-    Before you ship it, check whether it was already shipped, cancelled or refunded.";
+const NOTE: &str = "The database lost this order in a restore or a failover, and the shop recorded it again as it was placed.";
 
 const ADD_NOTES: &str = "
     insert into order_note (order_id, number, command_key, actor, text)
@@ -54,11 +56,32 @@ const GIVE_KEYS_AGAIN: &str = "
     )
     update licence_key set order_id = wanted.id from free join wanted using (sku, nth) where licence_key.id = free.id";
 
+/// A loss that begins at the same checkpoint as an earlier one includes it.
+const ADD_LOSS: &str = "
+    insert into database_loss (lost_from, lost_until, unknown_from) values ($1, coalesce($2, now()), $3)
+    on conflict (lost_from) do update set unknown_from = coalesce(database_loss.unknown_from, $3)";
+
+const HOLD_OPEN_ORDERS: &str = "
+    insert into order_to_hold (order_id, lost_from)
+    select id, $1::timestamptz from shop_order
+    where status in ('placed', 'paid', 'allocated', 'partly_shipped') and not is_test and recorded_at <= coalesce($2, now())
+    union select id, $1 from restored_order join shop_order on id = order_id where not is_test
+    on conflict do nothing";
+
+const READ: &str = "
+    select incarnation, checked_until, inventory_term, database_incarnation() as current, now(),
+        origin is distinct from database_origin() as is_copy,
+        pg_snapshot_xmax(pg_current_snapshot())::text::bigint <> checked_xid + 1 as has_writes,
+        (select count(*) from restored_order) as restored,
+        exists (select from database_loss where resumed_at is null or reconciled_inventory is not null) as has_loss
+    from rewind_guard";
+
+/// Cheap to clone.
 #[derive(Clone)]
-pub(crate) struct RewindGuard {
-    pub(crate) sql: Connections,
-    pub(crate) store: OrderStore,
-    pub(crate) inventory: InventoryClient,
+pub struct RewindGuard {
+    sql: Connections,
+    store: OrderStore,
+    inventory: InventoryClient,
 }
 
 #[derive(sqlx::FromRow)]
@@ -68,45 +91,144 @@ struct Checkpoint {
     inventory_term: i64,
     current: String,
     now: OffsetDateTime,
+    /// The database was restored from a dump since the checkpoint.
+    is_copy: bool,
+    has_writes: bool,
     restored: i64,
+    has_loss: bool,
+}
+
+/// What PostgreSQL lacks.
+struct Gap {
+    from: OffsetDateTime,
+    /// `None`: it may end now.
+    until: Option<OffsetDateTime>,
+    /// See [`Loss::unknown_from`].
+    unknown_from: Option<OffsetDateTime>,
 }
 
 impl RewindGuard {
-    /// Never ends.
-    pub(crate) async fn run(self, job: Job) {
-        job.every(POLL_INTERVAL, || self.pass()).await;
+    pub fn new(sql: Connections, store: OrderStore, inventory: InventoryClient) -> Self {
+        Self {
+            sql,
+            store,
+            inventory,
+        }
     }
 
-    async fn pass(&self) -> anyhow::Result<()> {
-        let read = sqlx::query_as::<_, Checkpoint>(
-            "select incarnation, checked_until, inventory_term, database_incarnation() as current, now(),
-                 (select count(*) from restored_order) as restored
-             from rewind_guard",
-        );
-        let last = within(read.fetch_one(&self.sql)).await?;
+    /// Never ends.
+    pub(crate) async fn run(self, job: Job) {
+        let unreported = Mutex::new(None);
+        let pass = || async { self.pass(&mut *unreported.lock().await).await };
+        job.every(POLL_INTERVAL, pass).await;
+    }
+
+    /// Compares a new incarnation now. Returns the loss for which the shop waits for an operator.
+    /// `lost_since`: the operator knows of a loss that the stores cannot show.
+    pub async fn check(&self, lost_since: Option<OffsetDateTime>) -> anyhow::Result<Option<Loss>> {
+        let mut last = self.read().await?;
+        if !last.is_compared() {
+            self.compare(&last).await?;
+            last = self.read().await?;
+        }
+        let mut sql = self.sql.acquire().await?;
+        if let Some(from) = lost_since {
+            let gap = Gap {
+                from,
+                until: Some(last.now),
+                unknown_from: self.restored_at().await?.map(|at| at.max(from)),
+            };
+            let mut transaction = sql.begin().await?;
+            hold(&mut transaction, &gap).await?;
+            transaction.commit().await?;
+        }
+        Ok(Loss::unresumed(&mut sql).await?)
+    }
+
+    async fn read(&self) -> anyhow::Result<Checkpoint> {
+        Ok(within(sqlx::query_as(READ).fetch_one(&self.sql)).await?)
+    }
+
+    async fn restored_at(&self) -> anyhow::Result<Option<OffsetDateTime>> {
+        let placement = self.inventory.placement(&background_context()).await?;
+        Ok(placement.and_then(|placement| placement.restored_at))
+    }
+
+    /// `unreported` is a checkpoint that the inventory lacks.
+    async fn pass(&self, unreported: &mut Option<OffsetDateTime>) -> anyhow::Result<()> {
+        let mut last = self.read().await?;
         self.inventory
             .require_term(last.inventory_term.cast_unsigned());
         metrics::gauge!("orders_restored_orders").set(last.restored as f64);
-        match &last.incarnation {
-            Some(known) if *known != last.current => self.compare(&last).await?,
-            Some(_) if last.now < last.checked_until + CHECKPOINT_INTERVAL => {}
-            _ => {
-                within(async { save(&mut *self.sql.acquire().await?, &last).await }).await?;
-            }
+        if !last.is_compared() {
+            self.compare(&last).await?;
+            last = self.read().await?;
+            *unreported = last.is_compared().then_some(last.checked_until);
         }
-        ensure!(
-            last.restored == 0,
-            "PostgreSQL went back in time, and the shop recorded {} orders again. Invoices wait for `orders resume`",
-            last.restored
+        let age = last.now - last.checked_until;
+        // Several instances share this work.
+        if last.is_compared()
+            && (last.has_writes && age.abs() >= POLL_INTERVAL / 2 || age >= CHECKPOINT_INTERVAL)
+        {
+            let saved = async { save(&mut *self.sql.acquire().await?, &last, last.now).await };
+            let saved = within(saved).await?;
+            *unreported = saved.filter(|_| last.has_writes).or(*unreported);
+        }
+        if let Some(at) = *unreported {
+            let at_ms = u64::try_from(at.unix_timestamp_nanos() / 1_000_000)?;
+            let context = background_context();
+            let raised = self
+                .inventory
+                .raise_watermark(&context, Watermark::new(at_ms));
+            raised.await?;
+            *unreported = None;
+        }
+        metrics::gauge!("orders_database_loss").set(u8::from(last.has_loss));
+        if last.has_loss || last.restored > 0 {
+            let loss = async { Loss::unresumed(&mut *self.sql.acquire().await?).await };
+            if let Some(loss) = within(loss).await? {
+                bail!("{loss}");
+            }
+            self.open_inventory().await?;
+        }
+        Ok(())
+    }
+
+    /// Lets the inventory sell after `orders resume`, once it has no blocked balance and no skipped key.
+    async fn open_inventory(&self) -> anyhow::Result<()> {
+        let reconciled = sqlx::query_scalar::<_, Option<OffsetDateTime>>(
+            "select max(reconciled_inventory) from database_loss
+             where not exists (select from gift_card where due_at <= now()) and not exists (select from licence_key_receipt where units < 0)",
         );
+        let Some(reconciled) = within(reconciled.fetch_one(&self.sql)).await? else {
+            return Ok(());
+        };
+        if self.restored_at().await? == Some(reconciled) {
+            self.inventory.reconciled(&background_context()).await?;
+        }
+        let done = sqlx::query(
+            "update database_loss set reconciled_inventory = null where reconciled_inventory <= $1",
+        );
+        within(done.bind(reconciled).execute(&self.sql)).await?;
         Ok(())
     }
 
     async fn compare(&self, last: &Checkpoint) -> anyhow::Result<()> {
+        let restored_at = self.restored_at().await?;
+        let mut from = last.checked_until;
+        if last.incarnation.is_none() {
+            // The shop is new, or an earlier release has saved no checkpoints.
+            let Some(restored_at) = restored_at else {
+                return self.finish(last, None, last.now).await;
+            };
+            from = restored_at;
+        }
         // An order that the former primary confirmed may still be on its way to the inventory.
         tokio::time::sleep(DEFAULT_DEADLINE).await;
-        let since = last.checked_until - MAX_SKEW;
+        let since = from - MAX_SKEW;
         let context = background_context();
+        let watermark = self.inventory.watermark(&context).await?.at_ms;
+        let watermark = OffsetDateTime::UNIX_EPOCH + Duration::from_millis(watermark);
         let mut cursor = None;
         while let Some(page) = self
             .inventory
@@ -119,7 +241,21 @@ impl RewindGuard {
                 break;
             }
         }
-        Ok(within(self.end_hold(last, since)).await?)
+        let is_behind = watermark > last.checked_until;
+        // The note marks the orders of an earlier loss.
+        let has_lost_orders = sqlx::query_scalar::<_, bool>(
+            "select exists (select from restored_order join shop_order on id = restored_order.order_id
+                            where not exists (select from order_note note where note.order_id = id and command_key = 'restored'))",
+        );
+        let has_lost_orders = within(has_lost_orders.fetch_one(&self.sql)).await?;
+        let is_lost = is_behind || has_lost_orders || (last.is_copy && restored_at.is_some());
+        ledger::follow(&self.sql, &self.inventory, since, is_lost).await?;
+        let gap = is_lost.then(|| Gap {
+            from,
+            until: (is_behind && restored_at.is_none()).then_some(watermark),
+            unknown_from: restored_at.map(|at| at.max(from)),
+        });
+        self.finish(last, gap, last.now.max(watermark)).await
     }
 
     async fn record_missing(&self, kept: &[Reservation]) -> anyhow::Result<()> {
@@ -145,38 +281,61 @@ impl RewindGuard {
         Ok(())
     }
 
-    async fn end_hold(&self, last: &Checkpoint, since: OffsetDateTime) -> sqlx::Result<()> {
-        let mut sql = self.sql.acquire().await?;
-        let mut transaction = sql.begin().await?;
-        if save(&mut transaction, last).await? {
-            // The database may also lack payouts that were sent.
-            let hold_payouts = sqlx::query(
-                "update payout_guard set checked_table = null where exists (select from restored_order)",
-            );
-            if hold_payouts
-                .execute(&mut *transaction)
-                .await?
-                .rows_affected()
-                > 0
+    /// Of several instances, only the first one changes anything.
+    async fn finish(
+        &self,
+        last: &Checkpoint,
+        gap: Option<Gap>,
+        at: OffsetDateTime,
+    ) -> anyhow::Result<()> {
+        let finished = within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            if save(&mut transaction, last, at).await?.is_some()
+                && let Some(gap) = &gap
             {
-                let notes = sqlx::query(ADD_NOTES).bind(NOTE);
-                notes.execute(&mut *transaction).await?;
-                let keys = sqlx::query(GIVE_KEYS_AGAIN).bind(since);
-                keys.execute(&mut *transaction).await?;
+                hold(&mut transaction, gap).await?;
             }
-        }
-        transaction.commit().await
+            transaction.commit().await
+        });
+        Ok(finished.await?)
     }
 }
 
-/// Saves that the database was whole when `last` was read. Returns false if it has changed again, or
-/// if another instance was faster.
-async fn save(sql: &mut PgConnection, last: &Checkpoint) -> sqlx::Result<bool> {
-    let save = sqlx::query(
-        "update rewind_guard set incarnation = $1, checked_until = $2
-         where database_incarnation() = $1 and incarnation is not distinct from $3",
+impl Checkpoint {
+    fn is_compared(&self) -> bool {
+        self.incarnation.as_ref() == Some(&self.current)
+    }
+}
+
+/// Holds what may have happened in the gap: invoice numbers, payouts and shipments.
+async fn hold(sql: &mut PgConnection, gap: &Gap) -> sqlx::Result<()> {
+    sql.execute("set local storefront.holds_after_rewind = 'no'")
+        .await?;
+    sql.execute("update payout_guard set checked_table = null")
+        .await?;
+    sqlx::query(ADD_NOTES).bind(NOTE).execute(&mut *sql).await?;
+    let keys = sqlx::query(GIVE_KEYS_AGAIN).bind(gap.from - MAX_SKEW);
+    keys.execute(&mut *sql).await?;
+    let orders = sqlx::query(HOLD_OPEN_ORDERS).bind(gap.from).bind(gap.until);
+    orders.execute(&mut *sql).await?;
+    let loss = sqlx::query(ADD_LOSS).bind(gap.from).bind(gap.until);
+    loss.bind(gap.unknown_from).execute(sql).await.map(drop)
+}
+
+/// Saves that the database was whole at a time, and returns the checkpoint. `None` if the database has
+/// changed again, or if another instance was faster.
+async fn save(
+    sql: &mut PgConnection,
+    last: &Checkpoint,
+    at: OffsetDateTime,
+) -> sqlx::Result<Option<OffsetDateTime>> {
+    // The clock of a new primary may be behind.
+    let save = sqlx::query_scalar(
+        "update rewind_guard set incarnation = $1, origin = database_origin(), checked_xid = pg_current_xact_id()::text::bigint,
+             checked_until = greatest($2, checked_until + interval '1 millisecond')
+         where database_incarnation() = $1 and incarnation is not distinct from $3 returning checked_until",
     );
-    let save = save.bind(&last.current).bind(last.now);
-    let saved = save.bind(&last.incarnation).execute(sql).await?;
-    Ok(saved.rows_affected() > 0)
+    let save = save.bind(&last.current).bind(at).bind(&last.incarnation);
+    save.fetch_optional(sql).await
 }

@@ -1,9 +1,10 @@
 //! Licence keys. Each one is sold once.
 
-use inventory_api::{InventoryClient, OutcomeCode, ReceiveRequest};
+use inventory_api::{AdjustRequest, InventoryClient, OutcomeCode, ReceiveRequest};
 use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::virtual_location;
 use serde::Serialize;
+use sha2::{Digest, Sha256};
 use sqlx::Connection;
 use storefront_service::{background_context, jobs::finish_item};
 use storefront_types::{CommandId, OrderId, Quantity, Sku};
@@ -52,24 +53,36 @@ impl Digital {
         within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            let insert = sqlx::query(
+            let insert = sqlx::query_scalar::<_, String>(
                 "insert into licence_key (sku, content) select $1, content from unnest($2::text[]) with ordinality as new (content, nth)
-                 order by nth on conflict do nothing",
+                 order by nth on conflict do nothing returning content",
             );
             let insert = insert.bind(sku.as_str()).bind(keys);
-            let added = insert.execute(&mut *transaction).await?.rows_affected();
-            if added > 0 {
+            let added = insert.fetch_all(&mut *transaction).await?;
+            if !added.is_empty() {
                 let receive = sqlx::query(
                     "insert into licence_key_receipt (command, sku, units) values ($1, $2, $3)",
                 );
-                let receive = receive.bind(Uuid::new_v4()).bind(sku.as_str());
-                let units = i32::try_from(added).unwrap_or(i32::MAX);
+                let receive = receive.bind(receipt_id(sku, &added)).bind(sku.as_str());
+                let units = i32::try_from(added.len()).unwrap_or(i32::MAX);
                 receive.bind(units).execute(&mut *transaction).await?;
             }
             transaction.commit().await
         })
         .await
     }
+}
+
+/// If PostgreSQL loses an upload and staff repeat it, the inventory counts its keys once.
+fn receipt_id(sku: &Sku, keys: &[String]) -> Uuid {
+    let hash = keys
+        .iter()
+        .fold(Sha256::new_with_prefix(sku.as_str()), |hash, key| {
+            hash.chain_update([0]).chain_update(key)
+        });
+    let mut id = [0; 16];
+    id.copy_from_slice(&hash.finalize()[..16]);
+    Uuid::new_v8(id)
 }
 
 /// The keys of an order.
@@ -127,7 +140,7 @@ pub(super) async fn assign(
     Ok(assigned.await? >= units)
 }
 
-/// Adds new keys to the stock. The inventory executes a repeated command once.
+/// Adds new keys to the stock, and removes skipped ones. The inventory executes a repeated command once.
 pub(super) async fn receive(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<()> {
     let due = sqlx::query_as::<_, (Uuid, String, i32)>(
         "select command, sku, units from licence_key_receipt limit $1",
@@ -135,13 +148,29 @@ pub(super) async fn receive(sql: &Connections, inventory: &InventoryClient) -> a
     for (command, sku, units) in within(due.bind(BATCH_SIZE).fetch_all(sql)).await? {
         let received = async {
             let location = virtual_location().ok_or_else(|| anyhow::anyhow!("no location"))?;
-            let request = ReceiveRequest {
-                id: CommandId::new(command),
-                sku: Sku::parse(&sku)?,
-                location,
-                quantity: Quantity::new(u32::try_from(units)?)?,
+            let id = CommandId::new(command);
+            let sku = Sku::parse(&sku)?;
+            let context = background_context();
+            let done = match u32::try_from(units) {
+                Ok(units) => {
+                    let request = ReceiveRequest {
+                        id,
+                        sku: sku.clone(),
+                        location,
+                        quantity: Quantity::new(units)?,
+                    };
+                    inventory.receive(&context, &request).await?
+                }
+                Err(_) => {
+                    let request = AdjustRequest {
+                        id,
+                        sku: sku.clone(),
+                        location,
+                        quantity: units.into(),
+                    };
+                    inventory.adjust(&context, &request).await?
+                }
             };
-            let done = inventory.receive(&background_context(), &request).await?;
             anyhow::ensure!(
                 done.outcome == OutcomeCode::Ok,
                 "the inventory refused new keys of {sku}: {}",

@@ -324,7 +324,9 @@ async fn receive(
     let settled = units.min(known.quantity);
     let location = arrival.location.as_ref();
     let location = location.map_or(known.location.as_str(), LocationId::as_str);
-    let command = Uuid::now_v7();
+    // The id ends like that of the delivery, so the shop finds a receipt that PostgreSQL has lost.
+    let end = u128::from(u32::MAX);
+    let command = Uuid::from_u128(Uuid::now_v7().as_u128() & !end | known.id.as_u128() & end);
     let insert = sqlx::query(
         "insert into incoming_receipt (command, delivery_id, command_key, request, sku, location, units, settled)
          values ($1, $2, $3, $4, $5, $6, $7, $8)",

@@ -182,6 +182,7 @@ async fn a_restored_shop_has_the_same_orders_in_both_stores() {
         (Some(0), Some(0)),
         "the second run changes nothing"
     );
+    run(beside_orders(&running, "orders").args(["resume", "--skip-numbers", "10"]));
     running
         .start_all_of(
             services
@@ -198,5 +199,6 @@ async fn a_restored_shop_has_the_same_orders_in_both_stores() {
     let totals = audit::read(&running.topology()).await.unwrap();
     assert_eq!(totals.stock["CALM-1"].on_hand, 30 - 2 - 4);
     assert!(run(beside_orders(&running, "chaos").arg("audit")).contains("both stores agree"));
+    running.settle().await;
     a_new_order_causes_an_event(&running).await;
 }

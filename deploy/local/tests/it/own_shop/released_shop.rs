@@ -402,7 +402,8 @@ async fn restore_backup(release: &Path, stored: &Stored) {
     fs::remove_dir_all(shop.home().join("deploy")).unwrap();
     shop.configure();
     let backup = Initialized::backup_in(&shop.home());
-    shop.user.succeeds(&format!("restore {}", backup.display()));
+    shop.user
+        .succeeds(&format!("restore --nothing-lost {}", backup.display()));
     let running = shop.up().await;
     // A backup has neither sessions nor carts, so this is what staff see.
     assert_whole(release, async || {
