@@ -102,7 +102,8 @@ services:
   postgres: {networks: [default, backbone]}
   redis: {networks: [default, backbone]}
   mailbox: {networks: [default, backbone]}
-  secrets: {volumes: ["inventory-2-secrets:/secrets/inventory-2", "inventory-3-secrets:/secrets/inventory-3"]}
+  secrets: &more-secrets {volumes: ["inventory-2-secrets:/secrets/inventory-2", "inventory-3-secrets:/secrets/inventory-3"]}
+  renewal: *more-secrets
   seed: {command: [storefront-seed, "eu-1,us-1,ap-1"], networks: [default, backbone]}
 
   # Makes the new inventory nodes voters. It changes nothing if they are. Services may not do this, so it has the certificate of a node.

@@ -169,7 +169,7 @@ services:
     restart: "no"
     healthcheck: {disable: true}
     depends_on: {check-stores: {condition: service_completed_successfully}}
-    volumes:
+    volumes: &secrets-volumes
       - secrets:/secrets
       - accounts-secrets:/secrets/accounts
       - admin-secrets:/secrets/admin
@@ -179,6 +179,14 @@ services:
       - notifications-secrets:/secrets/notifications
       - orders-secrets:/secrets/orders
       - postgres-secrets:/secrets/postgres
+
+  # The certificates last for a year. The services reload the new ones.
+  renewal:
+    <<: *shop
+    command: [sh, -c, "while sleep 1d; do deploy secrets /secrets; done"]
+    stop_signal: SIGKILL
+    healthcheck: {disable: true}
+    volumes: *secrets-volumes
 
   # PostgreSQL and the inventory fill an empty volume with an empty store. So nothing starts if a volume has lost its data.
   check-stores:

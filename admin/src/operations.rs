@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use storefront_tls::{
     Peers,
-    failover::{Expiry, Overview, Primary},
+    failover::{Expiry, Overview, Primary, problems},
 };
 use storefront_types::CallContext;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
@@ -102,8 +102,11 @@ impl Sources {
         let failed = sum(|(_, failed)| *failed);
         let budget =
             json!({"checkouts": all, "failed": failed, "allowed": all / CHECKOUTS_PER_FAILURE});
-        let failover = Overview::of(&self.primary.reports());
+        let reports = self.primary.reports();
+        let failover = Overview::of(&reports);
+        let now_s = OffsetDateTime::now_utc().unix_timestamp().cast_unsigned();
         json!({
+            "problems": problems(&reports, &[], now_s),
             "edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok(), "jobs": jobs,
             "certificate": expiry(failover.certificate.as_ref(), CERTIFICATE_WARNING),
             "ca": expiry(failover.ca.as_ref(), CA_WARNING),

@@ -57,7 +57,7 @@ function cards(template, keys) {
   });
 }
 
-function drawTiles({ leader, term, primary, waiting_orders: waiting, faults }) {
+function drawTiles({ leader, term, primary, waiting_orders: waiting, faults, problems }) {
   const tile = (id, text, isBad) => {
     write(byId(id), text);
     byId(id).classList.toggle("bad", isBad);
@@ -66,6 +66,7 @@ function drawTiles({ leader, term, primary, waiting_orders: waiting, faults }) {
   tile("primary", primary ?? "unreachable", !primary);
   tile("waiting", waiting ? `${waiting.count}${waiting.has_more ? "+" : ""}` : "unknown", waiting?.count > 0);
   tile("faults", faults.join("\n") || "none", faults.length > 0);
+  tile("problems", problems.join("\n") || "none", problems.length > 0);
 }
 
 function roles(shop, { name, standby }) {

@@ -9,6 +9,7 @@ operations-orders-wait-for-database = { $orders_to_record ->
    *[other] { $orders_to_record } Bestellungen warten auf die Datenbank.
  }
 operations-they-are-accepted = Alle sind angenommen, keine Bestellung geht verloren.
+operations-problems = Probleme
 operations-regions = Regionen
 operations-term = Wahlperiode { $term }
 operations-region = Region

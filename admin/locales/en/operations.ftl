@@ -9,6 +9,7 @@ operations-orders-wait-for-database = { $orders_to_record ->
    *[other] { $orders_to_record } orders wait for the database.
  }
 operations-they-are-accepted = They are accepted, and no order is lost.
+operations-problems = Problems
 operations-regions = Regions
 operations-term = Term { $term }
 operations-region = Region

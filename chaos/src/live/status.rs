@@ -4,7 +4,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
-    time::Duration,
+    time::{Duration, UNIX_EPOCH},
 };
 
 use deploy_api::{ActiveFault, Process, ProcessFault, ProcessKind, Topology};
@@ -14,7 +14,7 @@ use inventory_api::InventoryClient;
 use reqwest::Client;
 use serde::{Deserialize, Serialize};
 use storefront_service::background_context;
-use storefront_tls::failover::{Overview, REPORT_PATH, Report, Standby};
+use storefront_tls::failover::{Overview, REPORT_PATH, Report, Standby, problems};
 use storefront_types::MAX_PAGE_LIMIT;
 use tokio::{
     sync::Mutex,
@@ -49,6 +49,7 @@ pub(super) struct Status {
     regions: Vec<RegionStatus>,
     links: Vec<LinkStatus>,
     faults: BTreeSet<String>,
+    problems: Vec<String>,
 }
 
 /// Accepted orders that PostgreSQL lacks.
@@ -151,7 +152,9 @@ impl Monitor {
         let waiting = timeout(TIMEOUT, self.waiting_orders());
         let (polls, reports, mut regions, waiting, faults) =
             tokio::join!(polls, reports, regions, waiting, self.injector.active());
-        let overview = Overview::of(&Vec::from_iter(reports.into_iter().flatten()));
+        let reports = Vec::from_iter(reports.into_iter().flatten());
+        let overview = Overview::of(&reports);
+        let problems = problems(&reports, &[], UNIX_EPOCH.elapsed()?.as_secs());
         for region in &mut regions {
             let server = format!("postgres-{}", region.name);
             region.standby = overview
@@ -175,6 +178,7 @@ impl Monitor {
             term,
             primary: overview.primary,
             waiting_orders: waiting.ok().flatten(),
+            problems: problems.iter().map(ToString::to_string).collect(),
             regions,
             links: links(topology, &names, &of_links),
             faults: faults

@@ -26,6 +26,7 @@ use crate::{
     packaged, payment_provider, real_shop,
     region::{self, RegionArgs},
     replace, restore,
+    resume::{self, Decision},
     settings::{Mistakes, Platform, Settings},
     show::{self, Output, say},
     sqlx_prepare, stores,
@@ -63,7 +64,10 @@ enum Command {
     /// Renew this machine's certificates, and save a backup if one is due; a timer uses this
     #[command(hide = true)]
     Upkeep,
-    /// Check the data, certificate, mail, payments, disk and backup of your own shop
+    /// Check this machine's shop, and e-mail new and ended problems to its owners; a timer uses this
+    #[command(hide = true)]
+    Monitor,
+    /// List the problems, and check the data, certificate, mail, payments, disk and backup of your own shop
     ///
     /// Exit codes: 0 all checks pass, 2 the settings are wrong, 4 a check has failed.
     Doctor {
@@ -82,6 +86,9 @@ enum Command {
         /// Keep the inventory and the images, and restore only PostgreSQL, whose data is lost
         #[arg(long)]
         only_databases: bool,
+        /// The shop has sold and shipped nothing since this backup, as in a planned move. Holds nothing
+        #[arg(long, conflicts_with = "only_databases")]
+        nothing_lost: bool,
         /// File with the secret key for a backup that is encrypted to BACKUP_AGE_KEY
         #[arg(long, value_name = "FILE")]
         age_identity: Option<PathBuf>,
@@ -90,6 +97,15 @@ enum Command {
         dry_run: bool,
         #[command(flatten)]
         shop: RealShop,
+    },
+    /// Say what a restore has lost. With --skip-numbers, let the shop sell and invoice again
+    ///
+    /// Exit codes: 0 nothing waits for an operator, 4 something is on hold.
+    Resume {
+        #[command(flatten)]
+        decision: Decision,
+        #[command(flatten)]
+        at: Named,
     },
     /// Let your own shop sell with PAYMENTS=none after it had a payment provider
     RemovePaymentProvider(RealShop),
@@ -301,6 +317,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         Command::Apply(apply) => apply.run(),
         Command::JoinFile => machines::print_join_file(),
         Command::Upkeep => machines::upkeep(),
+        Command::Monitor => machines::monitor(),
         Command::Doctor { send_to, shop } => {
             if let Some(machine) = shop.machine()? {
                 return machines::doctor(&machine, send_to);
@@ -320,6 +337,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         Command::Restore {
             backup,
             only_databases,
+            nothing_lost,
             age_identity,
             dry_run,
             shop,
@@ -330,6 +348,10 @@ fn execute(command: Command) -> anyhow::Result<u8> {
                     !only_databases,
                     "with MACHINES, a restore creates the whole shop; omit --only-databases"
                 );
+                ensure!(
+                    !nothing_lost,
+                    "with MACHINES, omit --nothing-lost, and run `storefront resume --skip-numbers 0` afterwards"
+                );
                 return machines::restore(&backup, identity, dry_run);
             }
             ensure!(
@@ -337,7 +359,21 @@ fn execute(command: Command) -> anyhow::Result<u8> {
                 "--dry-run is for a shop with MACHINES. On one machine, a restore overwrites nothing"
             );
             let (dir, settings) = shop.open()?;
-            restore::run(&dir, &settings, &backup, identity, only_databases)
+            restore::run(
+                &dir,
+                &settings,
+                &backup,
+                identity,
+                only_databases,
+                nothing_lost,
+            )
+        }
+        Command::Resume { decision, at } => {
+            let topology = match at.machine()? {
+                Some(machine) => machine.topology(),
+                None => TopologyDir::of(&at.name)?.control()?.status()?,
+            };
+            resume::run(&topology, &decision)
         }
         Command::RemovePaymentProvider(shop) => {
             let (topology, settings) = match shop.machine()? {

@@ -2,12 +2,14 @@
 
 pub(crate) mod https;
 mod mail;
+pub(crate) mod monitor;
 
-use std::{path::Path, process::Command, time::Duration};
+use std::{path::Path, process::Command, thread, time::Duration};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 use deploy_api::{ProcessKind, Topology, installation::launcher};
 use lettre::Address;
+use storefront_tls::failover::ShopProblem;
 use storefront_types::CallContext;
 use uuid::Uuid;
 
@@ -15,6 +17,7 @@ use crate::{
     backup,
     build::Programs,
     payment_provider, real_shop,
+    region::Shop,
     settings::Settings,
     show::say,
     stores,
@@ -31,24 +34,60 @@ const MIN_FREE_BYTES: u64 = 2_000_000_000;
 /// A daily backup may take this long.
 const BACKUP_SLACK: Duration = Duration::from_secs(2 * 60 * 60);
 
+/// A new leader has the reports of all instances after this time.
+const REPORTS_ARRIVE: Duration = Duration::from_secs(3);
+
 /// What a check has seen, or what is wrong and what to do.
 pub(crate) type Finding = anyhow::Result<String>;
 
-/// Prints findings, and remembers whether one has failed.
+/// Prints findings, and keeps those that have failed.
 #[derive(Default)]
 pub(crate) struct Report {
-    has_failed: bool,
+    is_quiet: bool,
+    /// The name of each check, and what is wrong.
+    pub(crate) failures: Vec<(String, String)>,
 }
 
 impl Report {
+    pub(crate) fn quiet() -> Self {
+        Self {
+            is_quiet: true,
+            failures: Vec::new(),
+        }
+    }
+
     pub(crate) fn add(&mut self, name: &str, finding: Finding) {
-        match finding {
-            Ok(seen) => say(format_args!("ok      {name}: {seen}")),
+        let line = match finding {
+            Ok(seen) => format!("ok      {name}: {seen}"),
             Err(error) => {
-                self.has_failed = true;
                 let error = command_line::explain(&error);
-                say(format_args!("FAILED  {name}: {error}"));
+                self.failures.push((name.to_owned(), error.to_string()));
+                format!("FAILED  {name}: {error}")
             }
+        };
+        if !self.is_quiet {
+            say(line);
+        }
+    }
+
+    /// Adds the list of problems that `region status` shows.
+    pub(crate) fn problems(&mut self, topology: &Topology) {
+        let read = || {
+            let shop = Shop::of(topology.clone())?;
+            anyhow::Ok(shop.problems(&shop.state_with_failover()?))
+        };
+        let mut problems = read();
+        if !problems.as_ref().is_ok_and(Vec::is_empty) {
+            thread::sleep(REPORTS_ARRIVE);
+            problems = read();
+        }
+        let no_leader = |error| vec![ShopProblem::no_leader(format!("{error:#}"))];
+        let problems = problems.unwrap_or_else(no_leader);
+        if problems.is_empty() {
+            self.add("shop", Ok("it sells, and reports no problem".to_owned()));
+        }
+        for problem in problems {
+            self.add(&problem.code, Err(anyhow!("{problem}")));
         }
     }
 
@@ -69,7 +108,7 @@ impl Report {
     }
 
     pub(crate) fn exit_code(&self) -> u8 {
-        if self.has_failed { FAILED } else { 0 }
+        if self.failures.is_empty() { 0 } else { FAILED }
     }
 }
 
@@ -83,18 +122,38 @@ pub(crate) fn run(
     report.add("settings", Ok(settings.path.display().to_string()));
     report.add("data", data(dir, spec, settings));
     report.add("processes", processes(dir, settings));
-    let logs = format!("{} logs edge-{}", launcher(), spec.regions[0].name);
+    let topology = dir.control().and_then(|control| control.status()).ok();
+    if let Some(topology) = &topology {
+        report.add("inventory", inventory(topology));
+    }
+    check_regularly(&mut report, dir, topology.as_ref(), settings);
+    report.providers(settings, topology, send_to);
+    report.exit_code()
+}
+
+/// The checks that the shop also runs by itself. They call no provider.
+pub(crate) fn check_regularly(
+    report: &mut Report,
+    dir: &TopologyDir,
+    topology: Option<&Topology>,
+    settings: &Settings,
+) {
+    if let Some(topology) = topology {
+        report.problems(topology);
+    }
+    let mut edges = topology.into_iter().flat_map(|at| &at.processes);
+    let edge = edges.find(|at| at.kind == ProcessKind::Edge);
+    let logs = format!(
+        "{} logs {}",
+        launcher(),
+        edge.map_or("edge-REGION", |at| &at.name)
+    );
     for origin in [&settings.shop, &settings.admin] {
         report.add("https", https::check(origin, &settings.https, &logs));
     }
-    let topology = dir.control().and_then(|control| control.status());
-    if let Ok(topology) = &topology {
-        report.add("inventory", inventory(topology));
-    }
-    report.providers(settings, topology.ok(), send_to);
     report.add("disk", disk(&dir.data_of(""), 0));
     report.backups(backup::id_of(dir).as_deref(), settings);
-    report.exit_code()
+    report.add("audit", monitor::last_audit(dir.root()));
 }
 
 fn data(dir: &TopologyDir, spec: &Spec, settings: &Settings) -> Finding {
@@ -129,6 +188,11 @@ fn processes(dir: &TopologyDir, settings: &Settings) -> Finding {
         !real_shop::has_new_settings(dir, settings),
         "the shop runs with older settings. Run `{launcher} down` and `{launcher} up`, or restart its systemd unit"
     );
+    all_run(&topology)
+}
+
+pub(crate) fn all_run(topology: &Topology) -> Finding {
+    let launcher = launcher();
     for process in &topology.processes {
         let name = &process.name;
         ensure!(

@@ -37,6 +37,7 @@ mod real_shop;
 mod region;
 mod replace;
 mod restore;
+mod resume;
 mod scheduling;
 mod secrets;
 mod seed;

@@ -32,10 +32,11 @@ use anyhow::ensure;
 use deploy_api::installation::site_of_machine;
 
 pub(crate) use apply::{Apply, restore};
-pub(crate) use doctor::run as doctor;
+pub(crate) use doctor::{monitor, run as doctor};
 pub(crate) use forget::region;
 pub(crate) use health::print_status;
 pub(crate) use machine::Machine;
+pub(crate) use system::ask_all;
 pub(crate) use upkeep::{backup, run as upkeep};
 
 use crate::{packaged, real_shop, settings::Settings, topology_dir::TopologyDir};

@@ -3,6 +3,7 @@
 //! Each step first looks whether it is needed, so a command can be interrupted and repeated.
 
 mod add;
+mod failover;
 mod moves;
 mod shop;
 mod state;
@@ -39,7 +40,7 @@ pub(crate) struct RegionArgs {
 enum Command {
     /// Show for each region whether it sells, and what would happen if it were lost now
     ///
-    /// Exit codes: 0 every region sells or is drained, 1 no inventory node responds, 3 otherwise.
+    /// Exit codes: 0 every region sells or is drained, and a failover can happen, 1 no inventory node responds, 3 otherwise.
     Status {
         #[arg(long, value_enum, default_value_t = Output::Table)]
         output: Output,
@@ -126,7 +127,10 @@ pub(crate) fn run(args: RegionArgs, of_machines: Option<Topology>) -> anyhow::Re
     };
     let mover = |how| Mover { shop: &shop, how };
     match args.command {
-        Command::Status { output } => return status::print(&shop.state()?, output),
+        Command::Status { output } => {
+            let state = shop.state_with_failover()?;
+            return status::print(&state, &shop.problems(&state), output);
+        }
         Command::Add { region, topology } => {
             let control = control.context("only the launcher adds regions; omit --endpoints. On several machines, add the region to MACHINES")?;
             add::run(&shop, &control, region.as_str(), &topology)?;

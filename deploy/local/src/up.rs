@@ -307,7 +307,7 @@ fn start_late(
     }
     control::announce(supervisor.dir())?;
     if let Some(settings) = settings {
-        upkeep::begin(supervisor, settings.backups.clone());
+        upkeep::begin(supervisor, Settings::clone(settings));
     } else if up.topology.is_none() && up.payments.is_none() && up.seed_catalog.is_empty() {
         // Drills and tests count the orders, so they get no demo orders. They choose a topology or a
         // payment provider.

@@ -1,16 +1,21 @@
 //! Keeps a real shop running unattended: restarts crashed processes, saves backups, renews the
-//! internal certificates, and rotates logs. The demo has none of this, because drills crash
+//! internal certificates, rotates logs, and reports problems. The demo has none of this, because drills crash
 //! processes on purpose.
 
 use std::{
     fs::{self, OpenOptions},
     thread,
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use crate::{
-    backup, certificates::Certificates, process_runner::MAX_LOG_BYTES, settings::Backups,
-    show::step, supervisor::Supervisor,
+    backup,
+    certificates::Certificates,
+    doctor::{self, Report, monitor},
+    process_runner::MAX_LOG_BYTES,
+    settings::{Backups, Settings},
+    show::step,
+    supervisor::Supervisor,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -20,11 +25,22 @@ const HOUR: Duration = Duration::from_secs(60 * 60);
 /// Pause after a failure, as a multiple of the task's interval.
 const BACKOFF: u32 = 10;
 
-pub(crate) fn begin(supervisor: &Supervisor, backups: Backups) {
+pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
+    let backups = settings.backups.clone();
     repeat(supervisor, SECOND, restart_crashed);
     repeat(supervisor, MINUTE, rotate_logs);
     repeat(supervisor, HOUR, renew_certificates);
     repeat(supervisor, MINUTE, move |shop| save_if_due(shop, &backups));
+    repeat(supervisor, monitor::INTERVAL, move |shop| {
+        report_problems(shop, &settings)
+    });
+    let started = Instant::now();
+    repeat(supervisor, HOUR, move |shop| {
+        match started.elapsed() < HOUR {
+            true => Ok(()),
+            false => monitor::audit_if_due(shop.dir().root(), &shop.topology()),
+        }
+    });
 }
 
 /// Each task has a thread, so that a long backup delays no restart.
@@ -55,6 +71,18 @@ fn restart_crashed(supervisor: &Supervisor) -> anyhow::Result<()> {
         supervisor.start_all_of(&crashed)?;
     }
     Ok(())
+}
+
+fn report_problems(supervisor: &Supervisor, settings: &Settings) -> anyhow::Result<()> {
+    let dir = supervisor.dir();
+    let topology = supervisor.topology();
+    let mut report = Report::quiet();
+    report.add("processes", doctor::all_run(&topology));
+    doctor::check_regularly(&mut report, dir, Some(&topology), settings);
+    if supervisor.is_stopping() {
+        return Ok(());
+    }
+    monitor::tell_owners(dir.root(), (&topology, settings), report.failures, |_| true)
 }
 
 fn save_if_due(supervisor: &Supervisor, backups: &Backups) -> anyhow::Result<()> {

@@ -151,7 +151,7 @@ groups:
           summary: "PostgreSQL's primary in {{ $labels.primary }} has lost a standby"
           runbook_url: docs/runbooks/standby.md
       - alert: PostgresWentBackInTime
-        expr: max(orders_restored_orders) > 0
+        expr: max(orders_restored_orders) > 0 or max(orders_database_loss) > 0
         labels: {severity: page}
         annotations:
           summary: "PostgreSQL lost {{ $value }} orders. The shop has recorded them again, and holds invoice numbers"

@@ -36,6 +36,11 @@ pub fn ask(admin: &str, path: &str) -> Result<(), String> {
 
 /// Returns the whole response, with its head.
 pub fn response(address: &str, path: &str) -> Result<String, String> {
+    let request = format!("GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
+    exchange(address, &request)
+}
+
+fn exchange(address: &str, request: &str) -> Result<String, String> {
     let text = |error: std::io::Error| error.to_string();
     // A machine that is down refuses no connection.
     let stream = match address.parse() {
@@ -44,7 +49,6 @@ pub fn response(address: &str, path: &str) -> Result<String, String> {
     };
     let mut stream = stream.map_err(text)?;
     stream.set_read_timeout(Some(TIMEOUT)).map_err(text)?;
-    let request = format!("GET {path} HTTP/1.1\r\nhost: localhost\r\nconnection: close\r\n\r\n");
     stream.write_all(request.as_bytes()).map_err(text)?;
     let mut answer = String::new();
     stream.read_to_string(&mut answer).map_err(text)?;
@@ -53,10 +57,20 @@ pub fn response(address: &str, path: &str) -> Result<String, String> {
 
 /// Returns the body of a response with status 200, and the reason otherwise.
 pub fn get(address: &str, path: &str) -> Result<String, String> {
-    let answer = response(address, path)?;
-    let (head, body) = answer
-        .split_once("\r\n\r\n")
-        .unwrap_or((answer.as_str(), ""));
+    body_of(&response(address, path)?)
+}
+
+/// Like [`get`], for a JSON request. HTTP/1.0 rules out a chunked response.
+pub fn post(address: &str, path: &str, json: &str) -> Result<String, String> {
+    let length = json.len();
+    let request = format!(
+        "POST {path} HTTP/1.0\r\nhost: localhost\r\ncontent-length: {length}\r\n\r\n{json}"
+    );
+    body_of(&exchange(address, &request)?)
+}
+
+fn body_of(answer: &str) -> Result<String, String> {
+    let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((answer, ""));
     // Patroni uses HTTP/1.0.
     if head.starts_with("HTTP/1.1 200") || head.starts_with("HTTP/1.0 200") {
         return Ok(body.to_owned());

@@ -64,10 +64,11 @@ pub struct Session(String);
 impl Session {
     /// Names and values become a part of a statement, so they must come from the program.
     pub fn new<'a>(settings: impl IntoIterator<Item = (&'a str, &'a str)>) -> Self {
-        let mut statement = "select pg_is_in_recovery(), \
+        let mut statement =
+            "select pg_is_in_recovery() or current_setting('transaction_read_only')::boolean, \
             coalesce(current_setting('storefront.in_use', true) = 'yes', false), \
             set_config('storefront.in_use', 'yes', false)"
-            .to_owned();
+                .to_owned();
         for (name, value) in settings.into_iter().chain(NOTICED_WHEN_GONE) {
             statement.push_str(&format!(", set_config('{name}', '{value}', false)"));
         }
@@ -152,18 +153,19 @@ async fn is_idle(connection: &mut PgConnection) -> Result<bool, sqlx::Error> {
     Ok(is_idle)
 }
 
-/// Fails if the server is a standby, which only reads. After a failover, the address can still lead
-/// to the old primary for a minute. A busy pool would keep such a connection for half an hour.
+/// Fails if the session only reads. After a failover, the address can still lead to the old primary for
+/// a minute, and managed servers make new sessions read-only while their disk is nearly full. A busy pool
+/// would keep such a connection for half an hour.
 pub async fn refuse_standby(connection: &mut PgConnection) -> Result<(), sqlx::Error> {
-    let is_standby: bool = sqlx::query_scalar("select pg_is_in_recovery()")
-        .fetch_one(connection)
-        .await?;
-    require_primary(is_standby)
+    let only_reads = sqlx::query_scalar(
+        "select pg_is_in_recovery() or current_setting('transaction_read_only')::boolean",
+    );
+    require_primary(only_reads.fetch_one(connection).await?)
 }
 
-fn require_primary(is_standby: bool) -> Result<(), sqlx::Error> {
-    if is_standby {
-        let reason = "this PostgreSQL is a standby, which only reads; looking for the primary";
+fn require_primary(only_reads: bool) -> Result<(), sqlx::Error> {
+    if only_reads {
+        let reason = "this PostgreSQL is a standby, or has default_transaction_read_only; looking for the primary";
         return Err(sqlx::Error::Io(io::Error::other(reason)));
     }
     Ok(())

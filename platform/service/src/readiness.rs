@@ -43,6 +43,13 @@ impl Readiness {
         access(&mut self.report.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
+    /// The report, with the jobs that keep failing.
+    pub fn report(&self) -> Report {
+        let mut report = self.with_report(|report| report.clone());
+        report.problems.extend(self.jobs.problems());
+        report
+    }
+
     /// A process that names no region, such as the public dashboard, has no report.
     pub(crate) fn service_routes(&self) -> Router {
         let routes = self.jobs.service_routes();
@@ -54,7 +61,7 @@ impl Readiness {
             let now_ms = time::OffsetDateTime::now_utc().unix_timestamp_nanos() / 1_000_000;
             Json(Report {
                 now_ms: now_ms.try_into().ok(),
-                ..readiness.with_report(|report| report.clone())
+                ..readiness.report()
             })
         };
         routes.route(REPORT_PATH, get(report))

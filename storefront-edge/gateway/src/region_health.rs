@@ -1,6 +1,6 @@
 //! Whether DNS and load balancers should send shoppers to this region.
 
-use std::{sync::Arc, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 
 use axum::{
     Json,
@@ -22,8 +22,12 @@ const PUBLISH_INTERVAL: Duration = Duration::from_secs(1);
 enum RegionHealth {
     Sells,
     Drained,
-    /// With the reason, which may name internal addresses.
-    CannotSell(String),
+    CannotSell {
+        /// It may name internal addresses.
+        reason: String,
+        /// No other region does better, so this one stays in DNS for browsing.
+        is_everywhere: bool,
+    },
 }
 
 impl RegionHealth {
@@ -43,14 +47,35 @@ impl RegionHealth {
         if is_drained(&reports, shop.region.as_str()) {
             return Self::Drained;
         }
-        let reasons = reports.into_iter().map(|report| report.cannot_sell);
+        let reasons = reports.iter().map(|report| report.cannot_sell.clone());
         // `None` is the least.
-        match reasons.min() {
-            Some(None) => Self::Sells,
-            Some(Some(reason)) => Self::CannotSell(reason),
-            None => Self::CannotSell("no instance of `orders` responds".to_owned()),
+        let reason = match reasons.min() {
+            Some(None) => return Self::Sells,
+            Some(Some(reason)) => reason,
+            None => "no instance of `orders` responds".to_owned(),
+        };
+        Self::CannotSell {
+            reason,
+            is_everywhere: has_one_cause(shop, &reports),
         }
     }
+}
+
+/// Whether there are several regions, and all report the same cause. A drained one may be switched off.
+fn has_one_cause(shop: &Storefront, reports: &[Report]) -> bool {
+    let drained = || reports.iter().flat_map(|report| &report.drained);
+    let is_drained = |region: &str| drained().any(|name| name == region);
+    let regions = BTreeSet::from_iter(shop.orders.iter().map(|at| at.region.as_str()));
+    let reports_or_left =
+        |region: &&str| is_drained(region) || reports.iter().any(|report| report.region == *region);
+    let causes = BTreeSet::from_iter(reports.iter().map(|report| {
+        let cause = report.problems.iter().find(|problem| problem.stops_sales);
+        cause.map(|cause| &cause.code)
+    }));
+    regions.len() > 1
+        && regions.iter().all(reports_or_left)
+        && !is_drained(shop.region.as_str())
+        && matches!(Vec::from_iter(causes)[..], [Some(_)])
 }
 
 /// Uses only what the probes know, so anybody may call it at any rate.
@@ -58,7 +83,11 @@ pub async fn respond(State(shop): State<Arc<Storefront>>) -> Response {
     let (code, status) = match RegionHealth::of(&shop) {
         RegionHealth::Sells => (StatusCode::OK, "sells"),
         RegionHealth::Drained => (StatusCode::SERVICE_UNAVAILABLE, "drained"),
-        RegionHealth::CannotSell(_) => (StatusCode::SERVICE_UNAVAILABLE, "cannot_sell"),
+        RegionHealth::CannotSell {
+            is_everywhere: true,
+            ..
+        } => (StatusCode::OK, "cannot_sell"),
+        RegionHealth::CannotSell { .. } => (StatusCode::SERVICE_UNAVAILABLE, "cannot_sell"),
     };
     let body = Json(json!({"region": shop.region, "status": status}));
     (code, [(header::CACHE_CONTROL, "no-store")], body).into_response()
@@ -70,7 +99,7 @@ pub async fn publish((shop, readiness): (Arc<Storefront>, Readiness), job: Job) 
         let health = RegionHealth::of(&shop);
         let is_drained = health == RegionHealth::Drained;
         let problem = match health {
-            RegionHealth::CannotSell(reason) => Some(reason),
+            RegionHealth::CannotSell { reason, .. } => Some(reason),
             RegionHealth::Sells | RegionHealth::Drained => None,
         };
         metrics::gauge!("edge_region_drained").set(u8::from(is_drained));

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use storefront_tls::failover::{DatabaseReport, Report};
+use serde_json::json;
+use storefront_tls::failover::{DatabaseReport, Report, ShopProblem};
 
 use crate::{
     scripted::{Edge, Scripted, catalog, plain, soon},
@@ -134,6 +135,28 @@ async fn an_isolated_edge_does_not_trust_a_report_from_before_the_partition() {
     let before = sent();
     assert_eq!(edge.check_out("after").await.unwrap().status, 503);
     assert_eq!(sent(), before, "the edge refuses by itself");
+    let add = edge.post("/v1/cart/add", json!({"sku": "LAMP", "quantity": 1}));
+    add.await.expect(503);
+    assert_eq!(eu.times("/v1/cart/add"), 0);
+}
+
+#[tokio::test]
+async fn a_cause_that_hits_all_regions_alike_keeps_them_in_dns() {
+    let (edge, [eu, us]) = start(&[]).await;
+    let stopped_by = |problem: ShopProblem, region| Report {
+        problems: vec![problem],
+        ..without_leader(region)
+    };
+    eu.report(stopped_by(ShopProblem::inventory_full(""), "eu"));
+    us.report(stopped_by(ShopProblem::inventory_full(""), "us"));
+    health_becomes(&edge, (200, "cannot_sell")).await;
+    us.report(stopped_by(ShopProblem::no_leader(""), "us"));
+    health_becomes(&edge, (503, "cannot_sell")).await;
+    eu.report(stopped_by(ShopProblem::no_leader(""), "eu"));
+    health_becomes(&edge, (200, "cannot_sell")).await;
+    // The silent region may be the one with the leader.
+    let _partition = us.probes.lock().await;
+    health_becomes(&edge, (503, "cannot_sell")).await;
 }
 
 #[tokio::test]

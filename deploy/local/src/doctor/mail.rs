@@ -1,9 +1,9 @@
-//! Signs in to the mail server, and can send a test message.
+//! Signs in to the mail server, and sends test messages and alerts.
 
 use std::time::Duration;
 
 use anyhow::{Context, anyhow, ensure};
-use lettre::{Address, AsyncTransport, Message, transport::smtp};
+use lettre::{Address, AsyncTransport, Message, message::header::ContentType, transport::smtp};
 use storefront_smtp::{SmtpUrl, advice};
 
 use super::Finding;
@@ -26,6 +26,30 @@ pub(super) fn check(settings: &Settings, send_to: Option<Address>) -> Finding {
         "the mail server does not respond. Check host, port and encryption in SMTP_URL. Some hosting providers block ports for mail",
     )??;
     Ok([vec![seen], url.warnings()].concat().join(". Warning: "))
+}
+
+pub(super) fn send(
+    settings: &Settings,
+    recipients: &[Address],
+    subject: &str,
+    text: String,
+) -> anyhow::Result<()> {
+    let message = Message::builder().from(settings.mail_from.clone());
+    let message = recipients
+        .iter()
+        .fold(message, |message, to| message.to(to.clone().into()));
+    let message = message.subject(subject).header(ContentType::TEXT_PLAIN);
+    let message = message.body(text)?;
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    runtime.block_on(async {
+        let url = SmtpUrl::parse(&settings.smtp_url)?;
+        let server = url.transport(&settings.mail_from.email, TIMEOUT)?;
+        let sent = tokio::time::timeout(TIMEOUT, server.send(message)).await;
+        let sent = sent.context("the mail server does not respond")?;
+        sent.map(drop).map_err(explain)
+    })
 }
 
 async fn talk(url: &SmtpUrl, settings: &Settings, send_to: Option<Address>) -> Finding {

@@ -322,7 +322,7 @@ impl Converge<'_> {
             system::wait(READY_LIMIT, || {
                 shop.state()?.leader.context("the inventory has no leader")
             })?;
-            restore::reconcile(&topology, &programs, backup)
+            restore::reconcile(&topology, &programs, backup, origin == Origin::Packaged)
         })?;
         if origin == Origin::Packaged {
             first_data::forget_old_regions(self.machine, &programs)?;
@@ -347,7 +347,9 @@ impl Converge<'_> {
         if system::is_active(&second.name) {
             system::systemctl(&["stop", &second.name])?;
         }
-        self.ensure(&upkeep::timer(), READY_LIMIT, || Ok(()))?;
+        for timer in upkeep::timers() {
+            self.ensure(&timer, READY_LIMIT, || Ok(()))?;
+        }
         self.machine.state.secrets = self.machine.shared.secrets.id.clone();
         self.machine.state.finished = self.machine.shared.revision.clone();
         self.machine.save()?;

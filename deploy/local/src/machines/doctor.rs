@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context, bail, ensure};
-use deploy_api::installation::FOLDER_OF_MACHINE;
+use deploy_api::{ProcessKind, installation::FOLDER_OF_MACHINE};
 use lettre::Address;
 
 use super::{
@@ -15,10 +15,15 @@ use super::{
     peers, system, tunnel,
 };
 use crate::{
-    doctor::{self, Finding, Report, https},
+    doctor::{self, Finding, Report, https, monitor},
     settings::Settings,
     show::{print_rows, say},
 };
+
+const EDGE_LOG: &str = "journalctl -u storefront@storefront-edge";
+
+/// The other checks have the same result on all machines.
+const CHECKS_OF_A_MACHINE: [&str; 3] = ["disk", "backup", "audit"];
 
 const NO_QUORUM: &str = "no majority of the machines answers";
 
@@ -36,26 +41,55 @@ pub(crate) fn run(machine: &Machine, send_to: Option<Address>) -> anyhow::Result
     let redundancy = etcd().and_then(|etcd| health::check_redundancy(machine, etcd));
     let survives = |()| "the shop survives the loss of any one machine".to_owned();
     report.add("failover", redundancy.map(survives));
-    let logs = "journalctl -u storefront@storefront-edge";
-    for origin in [&settings.shop, &settings.admin] {
-        report.add("https", https::check(origin, &settings.https, logs));
-    }
+    check_regularly(&mut report, machine, &settings);
     let regions = &machine.shared.regions;
     let findings = system::ask_all(regions, |region| {
         let address = [(region.address, settings.shop.port).into()];
-        https::check_at(&settings.admin, &address, &settings.https, logs)?;
-        https::check_at(&settings.shop, &address, &settings.https, logs)
+        https::check_at(&settings.admin, &address, &settings.https, EDGE_LOG)?;
+        https::check_at(&settings.shop, &address, &settings.https, EDGE_LOG)
     });
     for (region, finding) in regions.iter().zip(findings) {
         report.add(&format!("https in {}", region.name), finding);
     }
     report.providers(&settings, Some(machine.topology()), send_to);
-    report.add("disk", doctor::disk(Path::new(FOLDER_OF_MACHINE), 0));
-    if machine.own.has_database() {
-        report.backups(Some(&machine.shared.shop), &settings);
-    }
     print_dns(machine, &settings);
     Ok(report.exit_code())
+}
+
+fn check_regularly(report: &mut Report, machine: &Machine, settings: &Settings) {
+    report.problems(&machine.topology());
+    for origin in [&settings.shop, &settings.admin] {
+        report.add("https", https::check(origin, &settings.https, EDGE_LOG));
+    }
+    report.add("disk", doctor::disk(Path::new(FOLDER_OF_MACHINE), 0));
+    if machine.own.has_database() {
+        report.backups(Some(&machine.shared.shop), settings);
+    }
+    report.add("audit", monitor::last_audit(&layout::own("")));
+}
+
+/// Whether no machine before this one answers. The first one speaks for the shop.
+pub(super) fn is_first(machine: &Machine) -> bool {
+    let regions = machine.shared.regions.iter();
+    let mut before = regions.take_while(|region| region.name != machine.own.name);
+    !before.any(|region| health::is_ready(region, ProcessKind::Redis).is_ok())
+}
+
+/// One pass of the timer that e-mails problems to the owners.
+pub(crate) fn monitor() -> anyhow::Result<u8> {
+    let machine = Machine::required()?;
+    let settings = machine.settings()?;
+    let mut report = Report::quiet();
+    report.add("processes", processes(&machine));
+    check_regularly(&mut report, &machine, &settings);
+    let name = &machine.own.name;
+    let failures = report.failures.into_iter();
+    let failures = failures.map(|(check, text)| (check, format!("Seen from {name}: {text}")));
+    let is_first = is_first(&machine);
+    let is_own = |check: &str| is_first || CHECKS_OF_A_MACHINE.contains(&check);
+    let shop = (&machine.topology(), &settings);
+    monitor::tell_owners(&layout::own(""), shop, failures.collect(), is_own)?;
+    Ok(0)
 }
 
 fn same_settings(machine: &Machine, etcd: &Etcd) -> Finding {

@@ -190,7 +190,7 @@ pub(super) fn wait<T>(
 }
 
 /// Asks all at once, because each machine that is down costs a timeout.
-pub(super) fn ask_all<T: Sync, R: Send>(all: &[T], ask: impl Fn(&T) -> R + Sync) -> Vec<R> {
+pub(crate) fn ask_all<T: Sync, R: Send>(all: &[T], ask: impl Fn(&T) -> R + Sync) -> Vec<R> {
     thread::scope(|scope| {
         let asked = Vec::from_iter(all.iter().map(|one| scope.spawn(|| ask(one))));
         let answers = asked.into_iter().map(|thread| thread.join());

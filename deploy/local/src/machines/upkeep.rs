@@ -1,4 +1,4 @@
-//! What a timer does on each machine: it renews the internal certificates, and saves backups.
+//! What timers do on each machine: they renew the internal certificates, save backups, and watch the shop.
 
 use std::{
     path::{Path, PathBuf},
@@ -7,6 +7,7 @@ use std::{
 
 use super::{
     credentials,
+    doctor::is_first,
     layout::{self, TARGET},
     machine::{self, Machine},
     system::{self, Reader},
@@ -15,6 +16,7 @@ use super::{
 use crate::{
     backup::{self, INVENTORYCTL, Source},
     build::Programs,
+    doctor::monitor,
     packaged, real_shop,
     show::step,
 };
@@ -22,19 +24,38 @@ use crate::{
 /// Debian's node exporter serves the metrics in this folder.
 const METRICS_FOLDER: &str = "/var/lib/prometheus/node-exporter";
 
-pub(super) fn timer() -> Unit {
-    let name = "storefront-upkeep.timer".to_owned();
+pub(super) fn timers() -> [Unit; 2] {
+    let interval = format!("{}s", monitor::INTERVAL.as_secs());
+    [
+        timer(
+            "upkeep",
+            "backups and certificates",
+            "1h",
+            "TimeoutStartSec=12h",
+        ),
+        // Without the lines that systemd logs about each pass.
+        timer(
+            "monitor",
+            "checks",
+            &interval,
+            "TimeoutStartSec=5m\nLogLevelMax=notice\nSyslogLevel=warning",
+        ),
+    ]
+}
+
+fn timer(command: &str, what: &str, interval: &str, more: &str) -> Unit {
+    let name = format!("storefront-{command}.timer");
     let timer = format!(
-        "[Unit]\nDescription=The shop's backups and certificates\nPartOf={TARGET}\n[Timer]\nOnActiveSec=10s\nOnUnitInactiveSec=1h\n"
+        "[Unit]\nDescription=The shop's {what}\nPartOf={TARGET}\n[Timer]\nOnActiveSec=10s\nOnUnitInactiveSec={interval}\nAccuracySec=1s\n"
     );
     let service = format!(
-        "[Unit]\nDescription=The shop's backups and certificates\n[Service]\nType=oneshot\nUser=root\nExecStart={} upkeep\nNice=10\nTimeoutStartSec=12h\n",
+        "[Unit]\nDescription=The shop's {what}\n[Service]\nType=oneshot\nUser=root\nExecStart={} {command}\nNice=10\n{more}\n",
         packaged::PROGRAM
     );
     Unit {
         files: vec![
             File::of_systemd(&name, timer),
-            File::of_systemd("storefront-upkeep.service", service),
+            File::of_systemd(&format!("storefront-{command}.service"), service),
         ],
         name,
         inputs: String::new(),
@@ -83,6 +104,11 @@ pub(crate) fn run() -> anyhow::Result<u8> {
     // The two machines with PostgreSQL put the backups on two continents.
     if machine.own.has_database() && age.is_none_or(|age| age >= backup::INTERVAL) {
         step("Saved", backup(&machine)?.display());
+    }
+    // A shop without a backup has only just opened. A finding stays until an audit here has agreed.
+    let folder = layout::own("");
+    if age.is_some() && is_first(&machine) || monitor::last_audit(&folder).is_err() {
+        monitor::audit_if_due(&folder, &machine.topology())?;
     }
     Ok(0)
 }

@@ -45,6 +45,7 @@ impl Mover<'_> {
             state.check_known(to)?;
             ensure!(!state.is_drained(to), "{to} is drained. Return it first, or choose another region");
             state.check_quorum_without(from)?;
+            state.check_etcd_without(from)?;
             state.check_works(to, true)?;
             ensure!(
                 state.overview.primary.is_some(),
@@ -191,7 +192,7 @@ impl Mover<'_> {
     fn checked<T>(&self, check: impl Fn(&State) -> anyhow::Result<T>) -> anyhow::Result<T> {
         step("Checking", "the quorum and the standby");
         let attempt = || {
-            let state = self.shop.state()?;
+            let state = self.shop.state_with_failover()?;
             ensure!(
                 state.leader.is_some(),
                 "the inventory has no leader. See docs/runbooks/no-leader.md"

@@ -1,16 +1,23 @@
 //! Reads and changes a shop through its inventory, and finds the other tools for it.
 
-use std::{env, process::Command};
+use std::{env, process::Command, time::UNIX_EPOCH};
 
 use anyhow::Context;
 use deploy_api::{ProcessKind, Topology, installation::installed};
 use inventory_api::{Accepted, AdminClient, AdminError, Placement, paths::admin};
+use local_servers::readiness;
 use serde::Serialize;
-use storefront_tls::{TlsPaths, failover::Overview};
+use storefront_tls::{
+    TlsPaths,
+    failover::{Overview, REPORT_PATH, Report, ShopProblem, problems},
+};
 use tokio::runtime::Runtime;
 
-use super::state::{Node, State};
-use crate::build::Programs;
+use super::{
+    failover::Failover,
+    state::{Node, State},
+};
+use crate::{build::Programs, machines::ask_all};
 
 /// Entries that a healthy node may lack. A busy leader writes as many in a second.
 const MAX_LAG: u64 = 1_000;
@@ -48,6 +55,37 @@ impl Shop {
         self.runtime.block_on(self.read())
     }
 
+    /// Like [`Self::state`], with what etcd and Patroni say. A member that is down takes seconds.
+    pub(crate) fn state_with_failover(&self) -> anyhow::Result<State> {
+        Ok(State {
+            failover: self.topology.as_ref().and_then(Failover::read),
+            ..self.state()?
+        })
+    }
+
+    /// The reported problems of the shop, and those of its failover.
+    pub(crate) fn problems(&self, state: &State) -> Vec<ShopProblem> {
+        let kinds = [
+            ProcessKind::Accounts,
+            ProcessKind::Catalog,
+            ProcessKind::Notifications,
+        ];
+        let processes = self.topology.iter().flat_map(|at| &at.processes);
+        let services = Vec::from_iter(processes.filter(|at| kinds.contains(&at.kind)));
+        let others = ask_all(&services, |service| {
+            let report = readiness::get(&service.http, REPORT_PATH).ok()?;
+            serde_json::from_str::<Report>(&report).ok()
+        });
+        let others = Vec::from_iter(others.into_iter().flatten());
+        let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
+        let mut found = match state.leader {
+            Some(_) => problems(&state.placement.reports, &others, now_s),
+            None => vec![ShopProblem::no_leader("the inventory has no leader")],
+        };
+        found.extend(state.failover_problems());
+        found
+    }
+
     async fn read(&self) -> anyhow::Result<State> {
         let view = self.inventory.settled_view().await?;
         let mut nodes = Vec::new();
@@ -78,6 +116,7 @@ impl Shop {
             leader: leader.map(|member| member.region.clone()),
             overview: Overview::of(&placement.reports),
             placement,
+            failover: None,
         })
     }
 
@@ -112,7 +151,18 @@ impl Shop {
                     .databases
                     .get("orders")
                     .context("the shop has no database")?;
-                command.env("DATABASE_URL", url);
+                // The URL names the proxy of one region, which may be the lost one.
+                let proxies = topology.processes.iter();
+                let (running, stopped): (Vec<_>, Vec<_>) = proxies
+                    .filter(|at| at.kind == ProcessKind::Haproxy)
+                    .partition(|at| at.pid.is_some());
+                let lost = stopped.iter().find(|at| url.contains(&at.http));
+                match lost.zip(running.last()) {
+                    Some((lost, other)) => {
+                        command.env("DATABASE_URL", url.replace(&lost.http, &other.http))
+                    }
+                    None => command.env("DATABASE_URL", url),
+                };
             }
             None if env::var_os("DATABASE_URL").is_some() => {}
             None => return Ok(None),

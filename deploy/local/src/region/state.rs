@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, bail, ensure};
 use inventory_api::{Member, MemberRole, Placement};
-use storefront_tls::failover::{Overview, Standby};
+use storefront_tls::failover::{Overview, ShopProblem, Standby};
+
+use super::failover::Failover;
 
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
@@ -20,6 +22,8 @@ pub(crate) struct State {
     pub(crate) leader: Option<String>,
     pub(crate) placement: Placement,
     pub(crate) overview: Overview,
+    /// `None` without standbys, or without the topology.
+    pub(crate) failover: Option<Failover>,
 }
 
 impl State {
@@ -87,6 +91,78 @@ impl State {
         Ok(())
     }
 
+    /// The same for etcd. Without its quorum, the primary demotes itself.
+    pub(crate) fn check_etcd_without(&self, region: &str) -> anyhow::Result<()> {
+        let Some(failover) = &self.failover else {
+            return Ok(());
+        };
+        let stays = |own: &&String| *own != region && !self.is_drained(own);
+        let left = failover.healthy_etcd.iter().filter(stays).count();
+        let all = failover.etcd_voters;
+        ensure!(
+            2 * left > all,
+            "etcd would lose its quorum, and PostgreSQL its primary: without {region}, {left} of {all} members are healthy and not drained. Repair or return the others first"
+        );
+        Ok(())
+    }
+
+    fn lacks_quorum_without(&self, region: &str) -> bool {
+        let others = self
+            .voters()
+            .filter(|node| node.is_healthy && node.member.region != region);
+        2 * others.count() <= self.voters().count()
+    }
+
+    fn lacks_etcd_without(&self, region: &str) -> bool {
+        self.failover.as_ref().is_some_and(|failover| {
+            let others = failover.healthy_etcd.iter().filter(|own| *own != region);
+            2 * others.count() <= failover.etcd_voters
+        })
+    }
+
+    fn is_paused(&self) -> bool {
+        self.failover.as_ref().is_some_and(|at| at.is_paused)
+    }
+
+    /// What keeps the shop from surviving the loss of a region, although it was set up to.
+    pub(crate) fn failover_problems(&self) -> Vec<ShopProblem> {
+        let mut problems = Vec::new();
+        for node in self.nodes.iter().filter(|node| !node.is_healthy) {
+            let Member { id, region, .. } = &node.member;
+            let code = format!("inventory_node:{id}");
+            let effect = "the inventory has less redundancy";
+            let detail = format!("node {id} in {region} does not respond, or lags");
+            problems.push(ShopProblem::new(&code, effect, detail, "no-leader"));
+        }
+        let Some(failover) = &self.failover else {
+            return problems;
+        };
+        let mut add = |code, detail: String| {
+            let effect = "PostgreSQL cannot fail over";
+            problems.push(ShopProblem::new(code, effect, detail, "standby"));
+        };
+        let mut regions = self.regions().into_iter();
+        if regions.any(|region| self.lacks_etcd_without(region)) {
+            let healthy = failover.healthy_etcd.len();
+            let all = failover.etcd_voters;
+            add(
+                "etcd",
+                format!(
+                    "etcd has {healthy} healthy members of {all}, and no quorum after the loss of one"
+                ),
+            );
+        }
+        if failover.is_paused {
+            let detail = "Patroni is paused; run `patronictl resume`";
+            add("patroni_paused", detail.to_owned());
+        }
+        let mut standbys = self.overview.standbys.iter();
+        if self.overview.has_database && !standbys.any(|standby| standby.is_synchronous) {
+            add("no_standby", "it has no synchronous standby".to_owned());
+        }
+        problems
+    }
+
     /// Fails unless the region's nodes are in sync and its `orders`, if it `needs_orders`, sells.
     pub(crate) fn check_works(&self, region: &str, needs_orders: bool) -> anyhow::Result<()> {
         let mut nodes = self
@@ -117,9 +193,13 @@ impl State {
             format!("PostgreSQL has no standby with {region:?} in its name. One that has just started may still copy the data; `region status` lists the standbys")
         })?;
         ensure!(
-            standby.is_synchronous || standby.lag_bytes.is_some_and(|lag| lag < MAX_LAG_BYTES),
+            !standby.lags() && (standby.is_synchronous || standby.lag_bytes.is_some()),
             "the standby {} lags, or its lag is unknown. Try again when it has caught up",
             standby.name
+        );
+        ensure!(
+            !self.is_paused(),
+            "Patroni is paused. Run `patronictl resume` first"
         );
         Ok(standby)
     }
@@ -127,10 +207,7 @@ impl State {
     /// What would happen if the region were lost now.
     pub(crate) fn if_lost(&self, region: &str) -> Vec<String> {
         let mut results = Vec::new();
-        let others = self
-            .voters()
-            .filter(|node| node.is_healthy && node.member.region != region);
-        if 2 * others.count() <= self.voters().count() {
+        if self.lacks_quorum_without(region) {
             results.push("ALL CHECKOUTS STOP: the inventory has no quorum".to_owned());
         } else if self.leader.as_deref() == Some(region) {
             results.push("checkouts wait for an election".to_owned());
@@ -139,7 +216,17 @@ impl State {
         let standbys = elsewhere.filter_map(|other| self.standby_in(other));
         let successor = standbys.max_by_key(|standby| standby.is_synchronous);
         results.extend(match successor {
+            _ if self.lacks_etcd_without(region) => {
+                Some("SIGN-IN AND SHIPPING STOP: etcd has no quorum".to_owned())
+            }
             _ if self.overview.primary.is_none() => Some("the primary may be here".to_owned()),
+            Some(_) if self.has_primary_in(region) && self.is_paused() => {
+                Some("SIGN-IN AND SHIPPING STOP: Patroni is paused".to_owned())
+            }
+            Some(next) if self.has_primary_in(region) && next.lags() => Some(format!(
+                "SIGN-IN AND SHIPPING STOP until {} has caught up",
+                next.name
+            )),
             Some(next) if self.has_primary_in(region) && next.is_synchronous => {
                 Some(format!("PostgreSQL fails over to {}", next.name))
             }
@@ -158,9 +245,6 @@ impl State {
         results
     }
 }
-
-/// One segment of the WAL. A standby receives it within a second.
-const MAX_LAG_BYTES: u64 = 16 * 1024 * 1024;
 
 #[cfg(test)]
 mod tests {
@@ -188,8 +272,40 @@ mod tests {
                     is_synchronous: true,
                     ..Standby::default()
                 }],
+                has_database: true,
                 ..Overview::default()
             },
+            failover: None,
+        }
+    }
+
+    #[test]
+    fn whatever_prevents_a_failover_is_listed_and_refuses_an_evacuation() {
+        let mut whole = state();
+        whole.failover = Some(Failover {
+            etcd_voters: 3,
+            healthy_etcd: ["eu", "us", "ap"].map(str::to_owned).into(),
+            is_paused: false,
+        });
+        let evacuation = |state: &State| {
+            let checked = state.check_etcd_without("eu");
+            checked.and_then(|()| state.check_standby("us").map(drop))
+        };
+        assert!(whole.failover_problems().is_empty());
+        assert!(evacuation(&whole).is_ok());
+        let faults: [fn(&mut State); 4] = [
+            |state| drop(state.failover.as_mut().unwrap().healthy_etcd.pop()),
+            |state| state.failover.as_mut().unwrap().is_paused = true,
+            |state| state.overview.standbys.clear(),
+            |state| state.overview.standbys[0].lag_bytes = Some(25_000_000),
+        ];
+        for fault in faults {
+            let mut state = whole.clone();
+            fault(&mut state);
+            let lags = state.overview.standbys.iter().any(Standby::lags);
+            assert!(lags || state.failover_problems().len() == 1, "{state:?}");
+            assert!(state.if_lost("eu")[1].contains("STOP"), "{state:?}");
+            assert!(evacuation(&state).is_err(), "{state:?}");
         }
     }
 

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 use serde_json::json;
-use storefront_tls::failover::{Expiry, Overview};
+use storefront_tls::failover::{Expiry, Overview, ShopProblem, Standby};
 
 use super::state::State;
 use crate::show::{Output, print_rows, say};
@@ -79,7 +79,7 @@ impl<'a> Row<'a> {
     }
 }
 
-pub(super) fn print(state: &State, output: Output) -> anyhow::Result<u8> {
+pub(super) fn print(state: &State, problems: &[ShopProblem], output: Output) -> anyhow::Result<u8> {
     let rows: Vec<Row<'_>> = state
         .regions()
         .into_iter()
@@ -93,12 +93,18 @@ pub(super) fn print(state: &State, output: Output) -> anyhow::Result<u8> {
         ca,
         regions: _,
     } = &state.overview;
-    let is_healthy = state.leader.is_some() && *has_database && rows.iter().all(Row::is_healthy);
+    // Whoever has drained a region knows that the shop has less redundancy.
+    let can_fail_over = state.failover_problems().is_empty() && !standbys.iter().any(Standby::lags)
+        || !state.placement.drained.is_empty();
+    let is_healthy = state.leader.is_some()
+        && *has_database
+        && can_fail_over
+        && rows.iter().all(Row::is_healthy);
     let code = if is_healthy { 0 } else { UNHEALTHY };
     if output == Output::Json {
         let all = json!({
             "regions": rows, "leader": state.leader, "pinned_leader": state.placement.pinned_leader,
-            "primary": primary, "standbys": standbys, "certificate": certificate, "ca": ca,
+            "primary": primary, "standbys": standbys, "certificate": certificate, "ca": ca, "problems": problems,
         });
         say(serde_json::to_string_pretty(&all)?);
         return Ok(code);
@@ -116,15 +122,8 @@ pub(super) fn print(state: &State, output: Output) -> anyhow::Result<u8> {
         [head.map(str::to_owned)].into_iter().chain(cells),
     ));
     say("");
-    if state.leader.is_none() {
-        say("The inventory has no leader, so no region sells. See docs/runbooks/no-leader.md");
-    } else if !has_database {
-        say("No region reaches PostgreSQL's primary");
-    }
-    for row in &rows {
-        if let Some(reason) = row.reason {
-            say(format_args!("{} cannot sell: {reason}", row.region));
-        }
+    for problem in problems {
+        say(format_args!("Problem: {problem}"));
     }
     if let Some(region) = &state.placement.pinned_leader {
         say(format_args!("The leader is pinned to {region}"));

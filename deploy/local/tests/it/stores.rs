@@ -15,9 +15,13 @@ use crate::running::{Running, program, text};
 
 /// Adds units to a location.
 pub(crate) async fn receive(running: &Running, sku: &str, units: u32) {
+    receive_at(running, sku, "eu-1", units).await;
+}
+
+pub(crate) async fn receive_at(running: &Running, sku: &str, location: &str, units: u32) {
     let client = audit::inventory(&running.topology()).unwrap();
     let id = CommandId::new(Uuid::now_v7());
-    let location = "eu-1".parse().unwrap();
+    let location = location.parse().unwrap();
     let request = ReceiveRequest {
         id,
         sku: Sku::parse(sku).unwrap(),

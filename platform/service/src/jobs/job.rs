@@ -9,6 +9,7 @@ use std::{
 
 use outage::Outage;
 use serde::{Deserialize, Serialize};
+use storefront_tls::failover::ShopProblem;
 use time::OffsetDateTime;
 use tokio::sync::{Notify, oneshot, watch};
 
@@ -22,6 +23,9 @@ const STALLED_AFTER: Duration = Duration::from_secs(30 * 60);
 
 /// Longest pause after a failed pass, so that an hourly job does not stay failing for an hour.
 const RETRY_AFTER: Duration = Duration::from_secs(30);
+
+/// A job that fails for this long is a problem of the shop. A failover is over sooner.
+const PROBLEM_AFTER: Duration = Duration::from_secs(30);
 
 /// An error can quote what a user wrote, so a status keeps only its beginning.
 const MAX_ERROR_CHARS: usize = 500;
@@ -76,6 +80,8 @@ impl From<()> for Progress {
 struct State {
     status: JobStatus,
     outage: Outage,
+    consequence: &'static str,
+    failing_since: Option<OffsetDateTime>,
     /// When the job counts as stalled. `None` for work without passes.
     deadline: Option<OffsetDateTime>,
     /// The error of the first item that the current pass has skipped.
@@ -139,6 +145,8 @@ impl Job {
                 error: None,
             },
             outage: Outage::of(name, consequence),
+            consequence,
+            failing_since: None,
             deadline: None,
             skipped: None,
             work_done: 0,
@@ -274,6 +282,17 @@ impl Job {
         status
     }
 
+    pub(super) fn problem(&self, now: OffsetDateTime) -> Option<ShopProblem> {
+        let state = self.state();
+        let error = match state.failing_since {
+            _ if state.deadline.is_some_and(|deadline| deadline < now) => "its pass does not end",
+            Some(since) if now - since >= PROBLEM_AFTER => state.status.error.as_deref()?,
+            _ => return None,
+        };
+        let problem = ShopProblem::failing_job(self.name, state.consequence, error, "job-failing");
+        Some(problem)
+    }
+
     pub(super) fn scope<F: Future>(&self, work: F) -> impl Future<Output = F::Output> + use<F> {
         CURRENT.scope(self.clone(), work)
     }
@@ -282,6 +301,7 @@ impl Job {
     pub(super) fn restarted(&self) {
         let mut state = self.state();
         state.status.state = JobState::Running;
+        state.failing_since = None;
         state.deadline = None;
         self.deadline_gauge().set(f64::INFINITY);
     }
@@ -292,6 +312,7 @@ impl Job {
         let mut state = self.state();
         let error = error.or(state.skipped.take());
         state.outage.note(error.as_ref().map_or(Ok(()), Err));
+        state.failing_since = error.as_ref().map(|_| state.failing_since.unwrap_or(now));
         let status = &mut state.status;
         if let Some(error) = error {
             status.state = JobState::Failing;

@@ -12,6 +12,7 @@ use axum::{
 };
 use futures_util::future::try_join_all;
 use serde::Serialize;
+use storefront_tls::failover::ShopProblem;
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 
@@ -26,6 +27,9 @@ pub const SERVICE_PATH: &str = "/internal/v1/jobs";
 
 /// Longest wait of "run now". Most passes take milliseconds.
 const RUN_TIMEOUT: Duration = Duration::from_secs(30);
+
+/// More failing jobs have one cause, and would make the report too large.
+const MAX_PROBLEMS: usize = 6;
 
 #[derive(Clone, Default)]
 pub(crate) struct Registry(Arc<Mutex<Vec<Job>>>);
@@ -50,6 +54,13 @@ impl Registry {
         Router::new()
             .route(SERVICE_PATH, get(list))
             .with_state(self.clone())
+    }
+
+    pub(crate) fn problems(&self) -> Vec<ShopProblem> {
+        let now = OffsetDateTime::now_utc();
+        let jobs = self.jobs();
+        let problems = jobs.iter().filter_map(|job| job.problem(now));
+        problems.take(MAX_PROBLEMS).collect()
     }
 
     fn jobs(&self) -> MutexGuard<'_, Vec<Job>> {

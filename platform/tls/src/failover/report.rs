@@ -7,6 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::ShopProblem;
+
 /// The route of a [`Report`], on the main port of every service.
 pub const REPORT_PATH: &str = "/internal/v1/health";
 
@@ -44,6 +46,9 @@ pub struct Report {
     pub passkey_domain: Option<String>,
     /// Of `accounts`: the port of the shop's URL in this region. Regions on one machine differ in it.
     pub shop_port: Option<u16>,
+    /// What this instance has noticed. The first one that stops sales is the cause of `cannot_sell`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub problems: Vec<ShopProblem>,
 }
 
 impl Report {
@@ -68,9 +73,19 @@ pub struct DatabaseReport {
 pub struct Standby {
     pub name: String,
     pub is_synchronous: bool,
-    /// WAL that the standby has not flushed.
+    /// WAL that the standby has not replayed. A promotion waits for it.
     pub lag_bytes: Option<u64>,
     pub lag_ms: Option<u64>,
+}
+
+impl Standby {
+    /// One segment of the WAL. A standby replays it within a second.
+    const MAX_LAG_BYTES: u64 = 16 * 1024 * 1024;
+    const MAX_LAG_MS: u64 = 10_000;
+
+    pub fn lags(&self) -> bool {
+        self.lag_bytes >= Some(Self::MAX_LAG_BYTES) || self.lag_ms >= Some(Self::MAX_LAG_MS)
+    }
 }
 
 /// The shortest round trip from each region to the primary.
