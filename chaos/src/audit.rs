@@ -1,6 +1,7 @@
 //! Reads both stores of a topology and compares them, order by order. New orders may arrive during
 //! the audit, so it reads every order that looks wrong a second time.
 
+pub(crate) mod accepted;
 pub mod money;
 mod orders;
 mod reservations;

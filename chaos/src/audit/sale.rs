@@ -6,10 +6,12 @@
 
 mod cards;
 mod coupons;
+mod derived;
 mod documents;
 mod history;
 mod ids;
 mod keys;
+mod memos;
 mod payers;
 mod payment;
 mod price;
@@ -18,6 +20,7 @@ mod receipts;
 mod record;
 mod refunds;
 mod report;
+mod shares;
 mod strays;
 mod uses;
 
@@ -33,7 +36,7 @@ use self::{
     history::History,
     record::{Record, Schema},
 };
-use super::Inventory;
+use super::{Inventory, accepted};
 use crate::check::SkuTotals;
 
 pub(crate) use payers::check_payers;
@@ -54,14 +57,23 @@ pub(super) async fn check(
     let schema = Schema::read(&mut sql).await?;
     let grace_s = grace.as_secs_f64();
     let mut report = SaleReport::default();
+    report.accepted_names = accepted::read(&mut sql).await?;
     progress.set_message("checking orders");
     progress.set_position(0);
     check_orders(&mut sql, schema, grace_s, &mut report, progress)
         .await
         .context("cannot read the orders in PostgreSQL")?;
     strays::check(&mut sql, schema, &mut report).await?;
+    memos::check(&mut sql, inventory, &mut report).await?;
+    if schema.has_losses {
+        progress.set_message("checking derived tables");
+        derived::check(&mut sql, grace_s, &mut report).await?;
+        keys::check_stock(&mut sql, inventory, &mut report).await?;
+    } else {
+        report.skip("derived tables and the shares of sellers: the database has the schema of an earlier release");
+    }
     progress.set_message("checking restocks");
-    receipts::check(&mut sql, inventory, &mut report).await?;
+    receipts::check(&mut sql, inventory, schema, &mut report).await?;
     cards::check_balances(&mut sql, (inventory, stock), grace_s, &mut report).await?;
     coupons::check(&mut sql, inventory, &mut report).await?;
     if let Some(provider) = provider {
@@ -69,6 +81,10 @@ pub(super) async fn check(
         provider::check(&mut sql, provider, grace_s, &mut report)
             .await
             .context("cannot compare the payments; `--payments none` leaves the provider out")?;
+    } else {
+        report.skip(
+            "the payment provider, if the shop has one: pass --payments and --payment-key-file",
+        );
     }
     Ok(report)
 }
@@ -95,6 +111,12 @@ async fn check_orders(
                 Ok(record) => {
                     let history = History::of(record);
                     check_order(record, &history, schema, report);
+                    if schema.has_losses {
+                        report.add(
+                            Guarantee::Money,
+                            shares::check(&mut snapshot, record).await?,
+                        );
+                    }
                     sold_cards.extend(cards::sold(record, &history));
                 }
                 Err(error) => {
@@ -117,6 +139,7 @@ async fn check_orders(
 fn check_order(record: &Record, history: &History, schema: Schema, report: &mut SaleReport) {
     report.add(Guarantee::Order, price::check(record));
     report.add(Guarantee::Order, history::check_status(record));
+    report.add(Guarantee::Order, history::check_steps(record));
     report.add(Guarantee::Money, payment::check(record));
     report.add(Guarantee::Money, refunds::check(record, history));
     report.add(Guarantee::Restocks, history.check_restocks(record));

@@ -7,8 +7,8 @@ use std::{
     time::{Duration, Instant},
 };
 
-use anyhow::Context;
-use clap::Args;
+use anyhow::{Context, ensure};
+use clap::{Args, builder::NonEmptyStringValueParser};
 use comfy_table::Table;
 use deploy_api::{ProcessKind, Topology};
 use guarantees::Violation;
@@ -16,12 +16,13 @@ use indicatif::{ProgressBar, ProgressStyle};
 use inventory_api::InventoryClient;
 use orders_payments::{ProviderName, Statement};
 use serde_json::{Value, json};
+use sqlx::{Connection, PgConnection};
 use storefront_tls::InventoryTlsArgs;
 use uuid::Uuid;
 
 use super::{Anywhere, Output, VIOLATION};
 use crate::{
-    audit::{self, Provider, SaleReport},
+    audit::{self, Provider, SaleReport, accepted},
     check::{Difference, StoreTotals},
     experiment::time,
     fault::primary,
@@ -46,6 +47,12 @@ pub(crate) struct AuditArgs {
     /// Time limit for background work, such as recording an order, a restock or a refund; default: 30s
     #[arg(long, value_parser = time)]
     grace: Option<Duration>,
+    /// Accept a finding, so that it fails no later audit. The audit prints its name in brackets
+    #[arg(long, value_name = "KIND:SUBJECT", requires = "reason")]
+    accept: Vec<String>,
+    /// Why it is accepted
+    #[arg(long, requires = "accept", value_parser = NonEmptyStringValueParser::new())]
+    reason: Option<String>,
     #[arg(long, value_enum, default_value_t = Output::Table)]
     output: Output,
 }
@@ -91,6 +98,23 @@ struct Finding {
     kind: String,
     text: String,
     json: Value,
+}
+
+impl Finding {
+    fn name(&self) -> String {
+        let members = [
+            "subject",
+            "order",
+            "sku",
+            "payout",
+            "booking",
+            "reservation",
+            "id",
+        ];
+        let subject = members.iter().find_map(|name| self.json.get(name));
+        let subject = subject.map(Value::to_string).unwrap_or_default();
+        accepted::name(&self.kind, subject.trim_matches('"'))
+    }
 }
 
 impl From<&Difference> for Finding {
@@ -163,15 +187,33 @@ pub(crate) async fn run(args: AuditArgs) -> anyhow::Result<ExitCode> {
     let grace = args.grace.unwrap_or(audit::DEFAULT_GRACE);
     let mut totals = audit::read_stores(client.clone(), &url, grace, &progress).await?;
     let mut sale = audit::read_sale_of(client, &url, provider.as_ref(), grace, &progress).await?;
-    if let Some(topology) = &topology {
-        audit::check_payers(topology, grace, &mut sale).await?;
+    match &topology {
+        Some(topology) => audit::check_payers(topology, grace, &mut sale).await?,
+        None => {
+            sale.skip("the messages about voided payments: only a topology names their database")
+        }
     }
     progress.finish_and_clear();
     totals.more += sale.more;
-    let differences = findings(&totals, &sale);
+    let mut differences = findings(&totals, &sale);
+    let mut sql = PgConnection::connect(&url).await?;
+    let mut known = accepted::read(&mut sql).await?;
+    if let Some(reason) = &args.reason {
+        for name in &args.accept {
+            ensure!(
+                known.contains(name) || differences.iter().any(|found| found.name() == *name),
+                "the audit has no finding {name}, so nothing was accepted. Copy a name from the brackets in its output"
+            );
+        }
+        accepted::add(&mut sql, &args.accept, reason).await?;
+        known.extend(args.accept);
+    }
+    let found = differences.len();
+    differences.retain(|found| !known.contains(&found.name()));
+    sale.accepted += (found - differences.len()) as u64;
     match args.output {
-        Output::Json => print_json(&totals, sale.payments, &differences, began.elapsed()),
-        Output::Table => print_table(&totals, sale.payments, &differences, began.elapsed()),
+        Output::Json => print_json(&totals, &sale, &differences, began.elapsed()),
+        Output::Table => print_table(&totals, &sale, &differences, began.elapsed()),
     }
     Ok(if differences.is_empty() && totals.more == 0 {
         ExitCode::SUCCESS
@@ -214,19 +256,16 @@ fn peak_memory_kib() -> Option<u64> {
     line.split_whitespace().nth(1)?.parse().ok()
 }
 
-fn print_json(
-    totals: &StoreTotals,
-    payments: Option<u64>,
-    differences: &[Finding],
-    took: Duration,
-) {
+fn print_json(totals: &StoreTotals, sale: &SaleReport, differences: &[Finding], took: Duration) {
     let differences: Vec<&Value> = differences.iter().map(|found| &found.json).collect();
     let report = json!({
         "skus": totals.stock.len(),
         "skus_changed_during_audit": totals.moved.len(),
         "orders": totals.orders,
         "reservations": totals.reservations,
-        "payments": payments,
+        "payments": sale.payments,
+        "skipped": sale.skipped,
+        "accepted_differences": sale.accepted,
         "differences": differences,
         "more_differences": totals.more,
         "took_ms": u64::try_from(took.as_millis()).unwrap_or(u64::MAX),
@@ -235,12 +274,7 @@ fn print_json(
     println!("{report}");
 }
 
-fn print_table(
-    totals: &StoreTotals,
-    payments: Option<u64>,
-    differences: &[Finding],
-    took: Duration,
-) {
+fn print_table(totals: &StoreTotals, sale: &SaleReport, differences: &[Finding], took: Duration) {
     let skus = totals.stock.len();
     let moved = totals.moved.len();
     println!(
@@ -249,7 +283,13 @@ fn print_table(
         totals.reservations,
         took.as_secs_f64()
     );
-    if let Some(payments) = payments {
+    for check in &sale.skipped {
+        println!("skipped {check}");
+    }
+    if sale.accepted > 0 {
+        println!("{} findings are accepted", sale.accepted);
+    }
+    if let Some(payments) = sale.payments {
         println!("{payments} payments were compared with the provider");
     }
     if moved > 0 {
@@ -273,7 +313,7 @@ fn print_table(
     differences
         .iter()
         .take(SHOWN)
-        .for_each(|difference| println!("{}", difference.text));
+        .for_each(|difference| println!("{} [{}]", difference.text, difference.name()));
     let hidden = (differences.len().saturating_sub(SHOWN)) as u64 + totals.more;
     if hidden > 0 {
         println!("and {hidden} more; `--output json` has up to 10,000");

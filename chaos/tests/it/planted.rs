@@ -13,7 +13,14 @@ const PLANTING: [&str; 6] = [
 ];
 
 /// Strings in snake case that are no kind of violation.
-const OTHER_NAMES: [&str; 4] = ["at_provider", "credit_note", "nothing_taken", "snake_case"];
+const OTHER_NAMES: [&str; 6] = [
+    "at_provider",
+    "credit_note",
+    "nothing_taken",
+    "partly_returned",
+    "partly_shipped",
+    "snake_case",
+];
 
 fn names_in(source: &str) -> impl Iterator<Item = String> {
     let is_name = |text: &&str| {
@@ -36,6 +43,11 @@ fn a_planted_fault_raises_each_kind_of_violation() {
         }
     }
     assert!(kinds.contains("payer_forgotten"), "{kinds:?}");
+    let migrations = fs::read_dir(root.join("../orders/migrations")).unwrap();
+    let schema: String = migrations
+        .map(|file| fs::read_to_string(file.unwrap().path()).unwrap())
+        .collect();
+    kinds.retain(|kind| !schema.contains(&format!("create table {kind} ")));
     kinds.retain(|kind| !OTHER_NAMES.contains(&kind.as_str()));
     for file in PLANTING {
         for planted in names_in(&fs::read_to_string(root.join(file)).unwrap()) {

@@ -112,3 +112,56 @@ pub(super) fn check_status(record: &Record) -> Option<Violation> {
         record.violation("wrong_status", what)
     })
 }
+
+/// No unit leaves twice or returns before it has left, and each change has the status that its units give.
+pub(super) fn check_steps(record: &Record) -> Option<Violation> {
+    let lines = &record.quote.lines;
+    // For each line: the units that are wanted, that have left, and that came back.
+    let mut units: Vec<[i64; 3]> = lines.iter().map(|line| [line.quantity, 0, 0]).collect();
+    let mut is_cancelled = false;
+    let mut was_paid = false;
+    let mut was_allocated = false;
+    for (transition, change) in &record.transitions {
+        let impossible = |what: &str| {
+            let what = format!("its change {} {what}", transition.version);
+            Some(record.violation("impossible_history", what))
+        };
+        for named in &change.lines {
+            let Some(at) = lines.iter().position(|line| line.sku == named.sku) else {
+                return impossible("names goods that the order lacks");
+            };
+            let [wanted, left, returned] = &mut units[at];
+            match change.kind {
+                ChangeKind::CancelledInPart => *wanted -= named.quantity,
+                ChangeKind::Shipped | ChangeKind::HandedOver | ChangeKind::Provided => {
+                    *left += named.quantity;
+                }
+                ChangeKind::Returned => *returned += named.quantity,
+                _ => {}
+            }
+            if *returned > *left || *left > *wanted || named.quantity > lines[at].quantity {
+                return impossible("has more units than the order");
+            }
+        }
+        is_cancelled |= change.kind == ChangeKind::Cancelled;
+        was_paid |= change.kind == ChangeKind::Paid;
+        was_allocated |= change.kind == ChangeKind::Allocated;
+        let [wanted, left, returned] =
+            [0, 1, 2].map(|at| units.iter().map(|of| of[at]).sum::<i64>());
+        let fits = match transition.status.as_str() {
+            status if is_cancelled => status == "cancelled" && left == 0,
+            "returned" => returned > 0 && returned == wanted,
+            "partly_returned" => 0 < returned && returned < wanted,
+            "partly_shipped" => 0 < left && left < wanted,
+            "shipped" | "delivered" => left == wanted && returned == 0,
+            "allocated" => left == 0 && was_allocated,
+            "paid" => left == 0 && (was_paid || record.quote.to_pay == 0),
+            "placed" => left == 0 && change.kind != ChangeKind::Paid,
+            _ => false,
+        };
+        if !fits {
+            return impossible(&format!("cannot make it {}", transition.status));
+        }
+    }
+    None
+}

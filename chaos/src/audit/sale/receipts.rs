@@ -1,6 +1,6 @@
 //! Each restock that `orders` calls done is in the inventory's ledger exactly once.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context;
 use futures_util::{StreamExt, TryStreamExt, stream::FuturesOrdered};
@@ -15,6 +15,7 @@ use uuid::Uuid;
 
 use super::{
     ids,
+    record::Schema,
     report::{Guarantee, SaleReport},
 };
 use crate::audit::Inventory;
@@ -31,12 +32,16 @@ const SKEW_MS: i64 = 60 * 60 * 1_000;
 /// The inventory keeps movements for 48 hours. The use of a coupon has an empty plan if the limit leaves
 /// no room for it.
 const DONE: &str = "
-    select id, order_id, body ->> 'sku' as sku, coalesce((body ->> 'quantity')::bigint, 0) as quantity,
+    select id, order_id, body ->> 'sku' as sku,
+        coalesce((body ->> 'quantity')::bigint, 0) - coalesce((body ->> 'offset_units')::bigint, 0) as quantity,
         coalesce(jsonb_array_length(body #> '{plan,parts}'), 1) as receipts,
         coalesce((body #>> '{plan,made_at_ms}')::bigint, (extract(epoch from done_at) * 1000)::bigint) as planned_at_ms
     from order_effect where kind = 'restock' and done_at > now() - interval '48 hours' and body ->> 'sku' is not null
         and not (body ->> 'sku' like 'coupon:%' and body #> '{plan,parts}' is not distinct from '[]')
     order by body ->> 'sku'";
+
+/// Receipts for changes that PostgreSQL has lost. A repeated change leaves their units out.
+const LOST: &str = "select id from uncertain_receipt where order_id is not null";
 
 #[derive(FromRow)]
 struct Done {
@@ -53,15 +58,21 @@ struct Done {
 pub(super) async fn check(
     sql: &mut PgConnection,
     inventory: Inventory<'_>,
+    schema: Schema,
     report: &mut SaleReport,
 ) -> anyhow::Result<()> {
+    let mut lost = BTreeSet::new();
+    if schema.has_losses {
+        let receipts = sqlx::query_scalar::<_, Uuid>(LOST).fetch_all(&mut *sql);
+        lost.extend(receipts.await.context("cannot read the lost restocks")?);
+    }
     let mut rows = sqlx::query_as::<_, Done>(DONE).fetch(sql);
     let mut of_sku: Vec<Done> = Vec::new();
     let mut comparisons = FuturesOrdered::new();
     while let Some(done) = rows.try_next().await.context("cannot read the restocks")? {
         let is_other = of_sku.first().is_some_and(|first| first.sku != done.sku);
         if is_other || of_sku.len() == MAX_MOVEMENTS {
-            comparisons.push_back(compare(inventory, std::mem::take(&mut of_sku)));
+            comparisons.push_back(compare(inventory, &lost, std::mem::take(&mut of_sku)));
         }
         of_sku.push(done);
         if comparisons.len() == MAX_CONCURRENCY
@@ -70,12 +81,16 @@ pub(super) async fn check(
             report.add(Guarantee::Restocks, found?);
         }
     }
-    comparisons.push_back(compare(inventory, of_sku));
+    comparisons.push_back(compare(inventory, &lost, of_sku));
     report.add(Guarantee::Restocks, comparisons.try_concat().await?);
     Ok(())
 }
 
-async fn compare(inventory: Inventory<'_>, of_sku: Vec<Done>) -> anyhow::Result<Vec<Violation>> {
+async fn compare(
+    inventory: Inventory<'_>,
+    lost: &BTreeSet<Uuid>,
+    of_sku: Vec<Done>,
+) -> anyhow::Result<Vec<Violation>> {
     let mut found = Vec::new();
     let Some(first) = of_sku.first() else {
         return Ok(found);
@@ -87,7 +102,7 @@ async fn compare(inventory: Inventory<'_>, of_sku: Vec<Done>) -> anyhow::Result<
     let wanted = of_sku.iter().flat_map(receipts);
     let mut received: BTreeMap<Uuid, u64> = wanted.map(|id| (id, 0)).collect();
     let complete_from_ms = match Sku::parse(&first.sku) {
-        Ok(sku) => count(inventory, &sku, &mut received).await?,
+        Ok(sku) => count(inventory, &sku, lost, &mut received).await?,
         Err(_) => i64::MIN,
     };
     for done in &of_sku {
@@ -110,6 +125,7 @@ async fn compare(inventory: Inventory<'_>, of_sku: Vec<Done>) -> anyhow::Result<
 async fn count(
     (client, context): Inventory<'_>,
     sku: &Sku,
+    lost: &BTreeSet<Uuid>,
     received: &mut BTreeMap<Uuid, u64>,
 ) -> anyhow::Result<i64> {
     let mut complete_from_ms = i64::MIN;
@@ -133,6 +149,7 @@ async fn count(
         }
         for movement in page.items {
             if movement.kind == MovementKind::Received
+                && !lost.contains(&movement.id)
                 && let Some(units) = received.get_mut(&ids::without_time(movement.id))
             {
                 let changes = movement.changes.iter();

@@ -70,6 +70,7 @@ pub(super) struct Schema {
     pub(super) has_test_orders: bool,
     pub(super) has_shop_provider: bool,
     pub(super) has_hold_contacts: bool,
+    pub(super) has_losses: bool,
 }
 
 impl Schema {
@@ -78,7 +79,7 @@ impl Schema {
             "select to_regclass('awaited_payment') is not null as has_bills, to_regclass('licence_key') is not null as has_keys,
                  to_regclass('seller_document') is not null as has_documents, to_regclass('balance_due') is not null as has_balances,
                  to_regclass('test_booking') is not null as has_test_orders, to_regclass('shop_provider') is not null as has_shop_provider,
-                 to_regclass('hold_contact') is not null as has_hold_contacts",
+                 to_regclass('hold_contact') is not null as has_hold_contacts, to_regclass('database_loss') is not null as has_losses",
         );
         tables.fetch_one(sql).await
     }
@@ -219,6 +220,7 @@ pub(super) enum ChangeKind {
     Paid,
     Received,
     PaidBack,
+    Allocated,
     Shipped,
     HandedOver,
     Provided,

@@ -1,8 +1,10 @@
 //! What the audit of the sale has found.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use guarantees::Violation;
+
+use crate::audit::accepted;
 
 /// Limit for the violations of each kind, so that one fault of many orders hides no other.
 pub(super) const MAX_VIOLATIONS: usize = 1_000;
@@ -26,6 +28,11 @@ pub struct SaleReport {
     pub more: u64,
     /// Number of the provider's payments that were compared. `None` without a provider.
     pub payments: Option<u64>,
+    /// The checks that did not run, each with its reason.
+    pub skipped: Vec<&'static str>,
+    /// Number of violations that an operator has accepted.
+    pub accepted: u64,
+    pub(super) accepted_names: BTreeSet<String>,
     listed: BTreeMap<&'static str, usize>,
 }
 
@@ -38,6 +45,10 @@ impl SaleReport {
         own.map(|(_, violation)| violation)
     }
 
+    pub(crate) fn skip(&mut self, check: &'static str) {
+        self.skipped.push(check);
+    }
+
     pub(super) fn is_full(&self, kind: &str) -> bool {
         self.listed
             .get(kind)
@@ -46,7 +57,10 @@ impl SaleReport {
 
     pub(super) fn add(&mut self, guarantee: Guarantee, found: impl IntoIterator<Item = Violation>) {
         for violation in found {
-            if self.is_full(violation.kind) {
+            let name = accepted::name(violation.kind, &violation.subject);
+            if self.accepted_names.contains(&name) {
+                self.accepted += 1;
+            } else if self.is_full(violation.kind) {
                 self.more += 1;
             } else if !self.of(guarantee).any(|known| *known == violation) {
                 *self.listed.entry(violation.kind).or_default() += 1;

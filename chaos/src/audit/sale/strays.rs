@@ -26,10 +26,10 @@ const EFFECTS: &str = "
     select order_id::text, format('it has a %s, but PostgreSQL has no such order', kind)
     from order_effect where not exists (select from shop_order where id = order_id)";
 
-/// Keys stay when their orders are archived.
+/// Keys stay when their orders are archived. Those that `orders resume` has skipped have the nil id.
 const KEYS: &str = "
     select order_id::text, format('it has a key of %s, but PostgreSQL has no such order', sku)
-    from licence_key where order_id is not null and not exists (select from shop_order where id = order_id)
+    from licence_key where order_id <> '00000000-0000-0000-0000-000000000000' and not exists (select from shop_order where id = order_id)
         and not exists (select from archive where order_id < first_id(before))";
 
 /// `orders resume` skips numbers. Earlier releases lack that column.

@@ -1,6 +1,7 @@
 //! `chaos audit` passes a sound shop, and then names each error that is planted in it.
 
 mod errors;
+mod nightly;
 mod sales;
 
 use std::{convert::Infallible, process::Command, time::Duration};
@@ -124,8 +125,22 @@ async fn the_audit_passes_a_sound_shop_and_names_each_planted_error() {
     let payers = found.filter(|one| one["kind"] == "payer_forgotten");
     assert_eq!(
         Vec::from_iter(payers.map(|one| one["order"].clone())),
-        [forgotten]
+        [forgotten.as_str()]
     );
     assert_eq!(code, 4, "{report}");
     assert_eq!(report["payments"], Value::Null);
+    assert!(report["skipped"].to_string().contains("payment provider"));
+
+    let quick = ["audit", "--payments", "none", "--grace", "0s"];
+    let accept = |name: &str| {
+        let mut command = running.chaos(&quick);
+        command.args(["--reason", "told by phone", "--accept", name]);
+        command
+    };
+    let unknown = accept("payer_forgotten:nobody").output();
+    assert_eq!(unknown.unwrap().status.code(), Some(1));
+    audit(&mut accept(&format!("payer_forgotten:{forgotten}")));
+    let (_, later) = audit(&mut running.chaos(&quick));
+    assert_eq!(later["accepted_differences"], 1);
+    assert!(!later["differences"].to_string().contains(&forgotten));
 }

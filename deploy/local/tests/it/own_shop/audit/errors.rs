@@ -9,7 +9,7 @@ use super::sales::{
     Sale::{self, *},
     Shop, member,
 };
-use crate::stores::{receive, sql};
+use crate::stores::{receive, receive_at, sql};
 
 /// Each statement changes an order of its own, which is `$1`.
 #[rustfmt::skip]
@@ -61,6 +61,13 @@ pub(super) const IN_ORDERS: &[(Sale, &str, &str)] = &[
     (Returned, "credit_note_missing", "delete from document where order_id = $1 and kind = 'credit_note'"),
     (Cancelled, "wrong_credit_note", "update document set content = jsonb_set(content, '{total}', '1'), total = 1
         where order_id = $1 and kind = 'credit_note'"),
+    (Paid, "differs_from_memo", "update shop_order set delivery_address = jsonb_set(delivery_address, '{city}', '\"Bonn\"') where id = $1"),
+    (Returned, "impossible_history", "update order_transition set status = 'returned' where order_id = $1 and version = 2"),
+    (Paid, "wrong_derived_row", "update shop_order set tags = '{vip}' where id = $1"),
+    (Unpaid, "row_without_order", "insert into order_origin (order_id, lines) values (gen_random_uuid(), '[]') returning order_id"),
+    (Unpaid, "work_overdue", "insert into document_due (order_id, kind, version, taxed_at, try_after) values ($1, 'invoice', 1, now(), now() - interval '1 day')"),
+    (Paid, "restock_not_repeated", "insert into uncertain_receipt values (gen_random_uuid(), 'LAMP', 'eu-1', 2, now(), $1)"),
+    (WithSeller, "wrong_shares", "update booking set shop = shop + 1, commission = commission - 1 where order_id = $1 and seller = 'potter'"),
     (Key, "licence_key_missing", "update licence_key set order_id = null where id = (select min(id) from licence_key where order_id = $1)"),
     (Key, "licence_key_not_bought", "update licence_key set order_id = $1 where id = (select max(id) from licence_key)"),
     (Cards, "gift_card_not_issued", "update order_transition set change = jsonb_set(change, '{lines,0,quantity}', '3')
@@ -162,6 +169,8 @@ pub(super) async fn plant_outside_of_orders(
         receive(shop.running, sku, 1).await;
     }
 
+    receive_at(shop.running, "EDITOR", "virtual", 500).await;
+
     let order = &others.refunded_at_provider;
     let payment = query(format!(
         "select reference from payment where order_id = '{order}'"
@@ -178,6 +187,7 @@ pub(super) async fn plant_outside_of_orders(
         ("restock_pending", others.never_restocked),
         ("wrong_gift_card_balance", others.gift_card),
         ("wrong_coupon_stock", others.coupon),
+        ("wrong_key_stock", "EDITOR".to_owned()),
         ("unknown_gift_card", unknown_card),
         ("wrong_provider_refund", others.refunded_at_provider),
         ("charge_without_order", no_order),

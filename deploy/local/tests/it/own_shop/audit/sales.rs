@@ -131,11 +131,11 @@ impl<'a> Shop<'a> {
         shop
     }
 
-    async fn post(&self, service: ProcessKind, path: &str, body: Value) -> Value {
+    pub(super) async fn post(&self, service: ProcessKind, path: &str, body: Value) -> Value {
         accepted(|| self.running.staff(service).post(path, &body)).await
     }
 
-    async fn command(&self, order: &str, name: &str, body: Value) {
+    pub(super) async fn command(&self, order: &str, name: &str, body: Value) {
         self.post(Orders, &format!("orders/{order}/{name}"), body)
             .await;
     }
