@@ -27,6 +27,7 @@ const BACKOFF: u32 = 10;
 
 pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
     let backups = settings.backups.clone();
+    let audited = settings.clone();
     repeat(supervisor, SECOND, restart_crashed);
     repeat(supervisor, MINUTE, rotate_logs);
     repeat(supervisor, HOUR, renew_certificates);
@@ -38,7 +39,7 @@ pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
     repeat(supervisor, HOUR, move |shop| {
         match started.elapsed() < HOUR {
             true => Ok(()),
-            false => monitor::audit_if_due(shop.dir().root(), &shop.topology()),
+            false => monitor::audit_if_due(shop.dir().root(), &shop.topology(), &audited),
         }
     });
 }

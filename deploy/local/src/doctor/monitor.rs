@@ -177,7 +177,11 @@ fn send(
 }
 
 /// Audits the shop, unless an audit has agreed within a day. Call it hourly.
-pub(crate) fn audit_if_due(folder: &Path, topology: &Topology) -> anyhow::Result<()> {
+pub(crate) fn audit_if_due(
+    folder: &Path,
+    topology: &Topology,
+    settings: &Settings,
+) -> anyhow::Result<()> {
     let file = folder.join(AUDIT_FILE);
     let agreed = fs::metadata(&file).ok().filter(|found| found.len() == 0);
     let age = agreed.and_then(|found| found.modified().ok()?.elapsed().ok());
@@ -185,7 +189,12 @@ pub(crate) fn audit_if_due(folder: &Path, topology: &Topology) -> anyhow::Result
         return Ok(());
     }
     let mut chaos = Command::new(Programs::build(&["chaos"], false)?.path("chaos"));
-    without_other_shop(&mut chaos).arg("audit");
+    let secrets = tempfile::tempdir()?;
+    settings.write_secrets(secrets.path())?;
+    without_other_shop(&mut chaos)
+        .arg("audit")
+        .env_remove("PAYMENT_URL")
+        .envs(settings.payment_variables(secrets.path()));
     // On a shop's machines, `chaos` finds the site file.
     if topology.site.is_none() {
         chaos.args(["--name", &topology.name]);

@@ -108,7 +108,7 @@ pub(crate) fn run() -> anyhow::Result<u8> {
     // A shop without a backup has only just opened. A finding stays until an audit here has agreed.
     let folder = layout::own("");
     if age.is_some() && is_first(&machine) || monitor::last_audit(&folder).is_err() {
-        monitor::audit_if_due(&folder, &machine.topology())?;
+        monitor::audit_if_due(&folder, &machine.topology(), &machine.settings()?)?;
     }
     Ok(0)
 }

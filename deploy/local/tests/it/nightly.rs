@@ -17,6 +17,7 @@ mod new_region;
 mod packages;
 mod passkeys;
 mod postgres_versions;
+mod problems;
 mod purchase;
 mod reconcile;
 mod seller_money;

@@ -45,7 +45,7 @@ impl User {
     }
 
     /// The certificate and the first backup come a moment after the start.
-    async fn is_healthy(&self) {
+    pub(crate) async fn is_healthy(&self) {
         until("doctor to find no fault", async || {
             let output = self.run("doctor");
             saw(text(&output));
@@ -56,15 +56,15 @@ impl User {
 }
 
 /// The servers of other companies.
-struct Providers {
-    mailbox: u16,
+pub(crate) struct Providers {
+    pub(crate) mailbox: u16,
     _pebble: Pebble,
     _servers: [TestServer; 2],
 }
 
 impl Providers {
     /// Also enters them into the settings.
-    async fn start(user: &User, shop: &str, https: u16) -> Self {
+    pub(crate) async fn start(user: &User, shop: &str, https: u16) -> Self {
         let folder = user.home.path();
         let [http, mailbox, smtp, stripe] = [(); 4].map(|()| free_port().unwrap());
         let at = |port: u16| format!("127.0.0.1:{port}");
