@@ -143,7 +143,9 @@ fn owners(topology: &Topology) -> anyhow::Result<Vec<String>> {
     let url = topology.databases.get("accounts");
     let mut psql = backup::postgres("psql", url.context("no database for the accounts")?)?;
     psql.env("PGCONNECT_TIMEOUT", "5");
-    psql.args(["-XAtc", "select email from staff where role = 'owner'"]);
+    // The first invitation gives its owner a placeholder.
+    let real = "select email from staff where role = 'owner' and email not like '%@localhost'";
+    psql.args(["-XAtc", real]);
     let printed = backup::run(&mut psql, 0)?;
     Ok(printed.lines().map(str::to_owned).collect())
 }

@@ -118,7 +118,6 @@ async fn each_check_says_that_a_full_inventory_stops_checkouts() {
     reports(&user, "doctor", 4, "disk-full.md").await;
     reports(&user, "region status", 3, "disk-full.md").await;
     let edge = Client::new(&user.topology().http_of(ProcessKind::Edge)[0]);
-    // Browsing stays in DNS, because no other region would do better.
-    let health = edge.read("/health/region").await;
-    assert_eq!(health["status"], "cannot_sell", "{health}");
+    let health = edge.get("/health/region").await.expect(503).json();
+    assert_eq!(health["status"], "cannot_sell");
 }

@@ -77,7 +77,7 @@ fn is_unchecked(table: &str, change: &str) -> bool {
         .any(|name| own.iter().any(|own| own == name))
 }
 
-/// Another value of the same type. In JSON, the first number or else the first text changes.
+/// Another value of the same type. In JSON, the quantity, or else the first number or text changes.
 fn mutated(column: &str, kind: &str) -> String {
     let value = format!("\"{column}\"");
     match kind {
@@ -89,7 +89,8 @@ fn mutated(column: &str, kind: &str) -> String {
         "text[]" => format!("{value} || '{{x}}'"),
         "bytea" => format!("{value} || 'x'"),
         "jsonb" => format!(
-            "case when {value}::text ~ '\": [1-9]' then regexp_replace({value}::text, '(\": )([1-9])', '\\11\\2') \
+            "case when {value} ? 'quantity' then jsonb_set({value}, '{{quantity}}', to_jsonb(({value} ->> 'quantity')::bigint + 1)) \
+             when {value}::text ~ '\": [1-9]' then regexp_replace({value}::text, '(\": )([1-9])', '\\11\\2') \
              else regexp_replace({value}::text, '(\": \"|^\")', '\\1x') end::jsonb"
         ),
         _ => format!("{value} || 'x'"),
