@@ -347,6 +347,7 @@ def main():
             delete()
             print(backup("restore", f"{folder}/backup"))
         time.sleep(60)
+        print(podman("exec", "orders", "orders", "resume", "--skip-numbers", "1000"))
         audit()
     finally:
         signal.alarm(0)

@@ -47,6 +47,9 @@ create table uncertain_receipt (
 );
 create index uncertain_receipt_by_sku on uncertain_receipt (sku, order_id);
 
+-- The upload that brought the key. The inventory may know one that PostgreSQL has lost.
+alter table licence_key add column receipt uuid;
+
 create or replace function hold_after_rewind() returns trigger language plpgsql as $$
 begin
     if current_setting('storefront.holds_after_rewind', true) = 'yes' then

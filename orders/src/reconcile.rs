@@ -25,6 +25,10 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     let placement = placement
         .context("the inventory does not answer; repeat the command")?
         .unwrap_or_default();
+    if args.nothing_lost {
+        let vouch = sqlx::query("update rewind_guard set origin = database_origin()");
+        within(vouch.execute(&sql)).await?;
+    }
     let snapshot = placement.restored_at.map(|at| at - MAX_SKEW);
     let sold_again = match args.since.into_iter().chain(snapshot).min() {
         Some(since) => {
@@ -50,10 +54,6 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     let pass =
         pass.context("some orders may be recorded already; repeat the command for the others")?;
     let is_whole = sold_again.is_none_or(|done| done.short == 0);
-    if args.nothing_lost {
-        let vouch = sqlx::query("update rewind_guard set origin = database_origin()");
-        within(vouch.execute(&sql)).await?;
-    }
     let mut loss = None;
     if snapshot.is_some() || args.lost_since.is_some() {
         let guard = RewindGuard::new(sql.clone(), store, inventory.clone());

@@ -131,6 +131,56 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn lost_uploads_and_deliveries_create_no_unit() {
+    let upload = async |orders: &ServiceProcess, numbers: &[u8]| {
+        let keys = Vec::from_iter(numbers.iter().map(|n| format!("NEW-{n}")));
+        let upload = as_owner(orders).post("stock/KEY/keys", json!({"keys": keys}));
+        upload.await.expect_success();
+        orders.settle().await;
+    };
+    let mut running = Running::start().await;
+    let orders = running.orders(None, &[]).await;
+    sell_keys_and_cards(&running, &orders).await;
+    upload(&orders, &[1]).await;
+    let before = running.stock("KEY").await.available();
+    drop(orders);
+    let old_state = copy(&running).await;
+
+    let orders = running.orders(None, &[]).await;
+    upload(&orders, &[2, 3]).await;
+    upload(&orders, &[4, 5]).await;
+    let staff = as_owner(&orders);
+    let delivery =
+        json!({"sku": "LAMP", "location": "eu-1", "quantity": 7, "expected_on": "2100-01-05"});
+    let delivery = staff.command("deliveries", delivery).await;
+    let path = format!("deliveries/{}/receive", delivery["id"].as_str().unwrap());
+    let receive = staff.post(&path, json!({})).new_key();
+    receive
+        .if_match(&delivery["version"])
+        .await
+        .expect_success();
+    // A lost order shows the loss, whatever the watermark is.
+    let (_, lost) = buy_key(&running, &orders).await;
+    orders.run_job("rewind").await;
+    drop(orders);
+
+    running.database_url = old_state;
+    let orders = running.orders(None, &[]).await;
+    until("the hold", async || resume(&running, &[]).1.contains(&lost)).await;
+    let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+    let told = command
+        .arg("resume")
+        .env("DATABASE_URL", &running.database_url);
+    let told = String::from_utf8(told.output().unwrap().stderr).unwrap();
+    assert!(told.contains("7 of LAMP at eu-1"), "{told}");
+    assert_eq!(resume(&running, &["--skip-numbers", "1"]).0, Some(0));
+    upload(&orders, &[5, 1, 2, 4]).await;
+    assert_eq!(running.stock("KEY").await.available(), before + 4 - 1);
+    upload(&orders, &[3, 6]).await;
+    assert_eq!(running.stock("KEY").await.available(), before + 5 - 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_database_that_moved_without_a_loss_needs_no_operator() {
     let mut running = Running::start().await;
     let orders = running.orders(None, &[]).await;

@@ -112,6 +112,15 @@ impl Balances<'_> {
                 false => row.refunded.max(row.claimed),
             };
             let units = (withheld(&stock) - wanted).max(-stock.available().cast_signed());
+            if units > 0 {
+                // PostgreSQL may have lost the reason why this is withheld.
+                let is_compared =
+                    sqlx::query_scalar::<_, bool>("select is_compared_with_inventory()");
+                ensure!(
+                    within(is_compared.fetch_one(self.sql)).await?,
+                    "the balance waits until the orders are compared with the inventory"
+                );
+            }
             if units == 0 && row.is_blocked && stock.reserved() > 0 {
                 self.release_holds(&sku).await?;
             } else if self.plan(card, &row, &stock, units).await? && units == 0 {

@@ -8,7 +8,7 @@ mod ledger;
 
 use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 use futures_util::future::try_join_all;
 use inventory_api::{DEFAULT_DEADLINE, InventoryClient, Reservation, Watermark};
 use orders_db::{Connections, within};
@@ -28,6 +28,9 @@ const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(60);
 
 /// The clocks of PostgreSQL and the inventory differ by less.
 const MAX_SKEW: Duration = Duration::from_secs(60);
+
+/// The holds after a loss are one transaction, which lists each open order.
+const HOLD_DEADLINE: Duration = Duration::from_secs(10 * 60);
 
 const NOTE: &str = "The database lost this order in a restore or a failover, and the shop recorded it again as it was placed.";
 
@@ -229,6 +232,10 @@ impl RewindGuard {
         let context = background_context();
         let watermark = self.inventory.watermark(&context).await?.at_ms;
         let watermark = OffsetDateTime::UNIX_EPOCH + Duration::from_millis(watermark);
+        // Another instance may have finished, and raised the watermark.
+        if self.read().await?.is_compared() {
+            return Ok(());
+        }
         let mut cursor = None;
         while let Some(page) = self
             .inventory
@@ -288,7 +295,7 @@ impl RewindGuard {
         gap: Option<Gap>,
         at: OffsetDateTime,
     ) -> anyhow::Result<()> {
-        let finished = within(async {
+        let finish = async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
             if save(&mut transaction, last, at).await?.is_some()
@@ -297,8 +304,12 @@ impl RewindGuard {
                 hold(&mut transaction, gap).await?;
             }
             transaction.commit().await
-        });
-        Ok(finished.await?)
+        };
+        if gap.is_none() {
+            return Ok(within(finish).await?);
+        }
+        let finished = tokio::time::timeout(HOLD_DEADLINE, finish).await;
+        Ok(finished.context("PostgreSQL has not put the open orders on hold in time")??)
     }
 }
 
@@ -310,8 +321,9 @@ impl Checkpoint {
 
 /// Holds what may have happened in the gap: invoice numbers, payouts and shipments.
 async fn hold(sql: &mut PgConnection, gap: &Gap) -> sqlx::Result<()> {
-    sql.execute("set local storefront.holds_after_rewind = 'no'")
-        .await?;
+    let unlimited =
+        "set local storefront.holds_after_rewind = 'no'; set local statement_timeout = 0";
+    sql.execute(unlimited).await?;
     sql.execute("update payout_guard set checked_table = null")
         .await?;
     sqlx::query(ADD_NOTES).bind(NOTE).execute(&mut *sql).await?;

@@ -4,7 +4,6 @@ use inventory_api::{AdjustRequest, InventoryClient, OutcomeCode, ReceiveRequest}
 use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::virtual_location;
 use serde::Serialize;
-use sha2::{Digest, Sha256};
 use sqlx::Connection;
 use storefront_service::{background_context, jobs::finish_item};
 use storefront_types::{CommandId, OrderId, Quantity, Sku};
@@ -12,6 +11,23 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::Digital;
+
+/// The id of an upload's receipt ends with these 32 bits.
+const END_OF_UPLOAD: u128 = 0x6b65_7973;
+
+/// The inventory still counts the uploads that PostgreSQL has lost, so new keys first take their place.
+const RECEIVE: &str = "
+    with lost as (
+        select id, units from uncertain_receipt upload
+        where sku = $2 and units > 0 and right(id::text, 8) = right($1::uuid::text, 8)
+            and not exists (select from licence_key where sku = $2 and receipt = upload.id)
+        order by id for update
+    ), replaced as (
+        update uncertain_receipt set units = least(running.units, greatest(running.total - $3, 0))
+        from (select id, units, sum(units) over (order by id) as total from lost) running where uncertain_receipt.id = running.id
+    )
+    insert into licence_key_receipt (command, sku, units)
+    select $1, $2, $3 - coalesce(sum(units), 0) from lost having $3::bigint > coalesce(sum(units), 0)";
 
 /// Receipts of one pass.
 const BATCH_SIZE: i64 = 50;
@@ -50,39 +66,31 @@ impl Digital {
 
     /// Adds keys, and leaves out those that the list has. The shop can sell them within a second.
     pub(crate) async fn add_keys(&self, sku: &Sku, keys: &[String]) -> Result<(), DatabaseError> {
-        within(async {
+        let is_added = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            let insert = sqlx::query_scalar::<_, String>(
-                "insert into licence_key (sku, content) select $1, content from unnest($2::text[]) with ordinality as new (content, nth)
-                 order by nth on conflict do nothing returning content",
-            );
-            let insert = insert.bind(sku.as_str()).bind(keys);
-            let added = insert.fetch_all(&mut *transaction).await?;
-            if !added.is_empty() {
-                let receive = sqlx::query(
-                    "insert into licence_key_receipt (command, sku, units) values ($1, $2, $3)",
-                );
-                let receive = receive.bind(receipt_id(sku, &added)).bind(sku.as_str());
-                let units = i32::try_from(added.len()).unwrap_or(i32::MAX);
-                receive.bind(units).execute(&mut *transaction).await?;
+            let is_compared = sqlx::query_scalar::<_, bool>("select is_compared_with_inventory()");
+            if !is_compared.fetch_one(&mut *transaction).await? {
+                return Ok(false);
             }
-            transaction.commit().await
-        })
-        .await
-    }
-}
-
-/// If PostgreSQL loses an upload and staff repeat it, the inventory counts its keys once.
-fn receipt_id(sku: &Sku, keys: &[String]) -> Uuid {
-    let hash = keys
-        .iter()
-        .fold(Sha256::new_with_prefix(sku.as_str()), |hash, key| {
-            hash.chain_update([0]).chain_update(key)
+            let receipt = Uuid::from_u128(Uuid::now_v7().as_u128() >> 32 << 32 | END_OF_UPLOAD);
+            let insert = sqlx::query(
+                "insert into licence_key (sku, content, receipt) select $1, content, $3 from unnest($2::text[]) with ordinality as new (content, nth)
+                 order by nth on conflict do nothing",
+            );
+            let insert = insert.bind(sku.as_str()).bind(keys).bind(receipt);
+            let added = insert.execute(&mut *transaction).await?.rows_affected();
+            let receive = sqlx::query(RECEIVE).bind(receipt).bind(sku.as_str());
+            let receive = receive.bind(added.cast_signed());
+            receive.execute(&mut *transaction).await?;
+            transaction.commit().await?;
+            Ok(true)
         });
-    let mut id = [0; 16];
-    id.copy_from_slice(&hash.finalize()[..16]);
-    Uuid::new_v8(id)
+        is_added
+            .await?
+            .then_some(())
+            .ok_or(DatabaseError::Unavailable)
+    }
 }
 
 /// The keys of an order.
