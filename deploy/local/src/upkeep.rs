@@ -22,7 +22,7 @@ const SECOND: Duration = Duration::from_secs(1);
 const MINUTE: Duration = Duration::from_secs(60);
 const HOUR: Duration = Duration::from_secs(60 * 60);
 
-/// Pause after a failure, as a multiple of the task's interval.
+/// Pause after a failure, as a multiple of the task's interval. It is at most an hour.
 const BACKOFF: u32 = 10;
 
 pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
@@ -57,7 +57,7 @@ fn repeat(
             if let Err(error) = &done {
                 step("Error", command_line::explain(error));
             }
-            thread::sleep(interval * done.map_or(BACKOFF, |()| 1));
+            thread::sleep(HOUR.min(interval * done.map_or(BACKOFF, |()| 1)));
         }
     });
 }

@@ -70,16 +70,17 @@ const TABLES: [(&str, &str, &str); 8] = [
     ),
 ];
 
-/// Tables whose rows need an order, and whether they stay when it is archived.
-const OF_ORDERS: [(&str, bool); 8] = [
-    ("order_transition", false),
-    ("order_origin", false),
-    ("awaited_payment", false),
-    ("provision", true),
-    ("document", true),
-    ("document_due", true),
-    ("seller_document", true),
-    ("booking", true),
+/// Tables whose rows need an order, whether they stay when it is archived, and which rows count.
+const OF_ORDERS: [(&str, bool, &str); 8] = [
+    ("order_transition", false, "true"),
+    ("order_origin", false, "true"),
+    ("awaited_payment", false, "true"),
+    // An open one may precede its order.
+    ("provision", true, "done_at is not null"),
+    ("document", true, "content -> 'commission' is null"),
+    ("document_due", true, "true"),
+    ("seller_document", true, "true"),
+    ("booking", true, "order_id is not null"),
 ];
 
 /// Statements that return a subject, and what is wrong with it. `$1` is the grace period in seconds.
@@ -173,10 +174,10 @@ pub(super) async fn check(
         );
         ("wrong_derived_row", statement)
     });
-    let strays = OF_ORDERS.map(|(table, stays)| {
+    let strays = OF_ORDERS.map(|(table, stays, counts)| {
         let statement = format!(
             "select distinct order_id::text, 'it has a row in {table}, but PostgreSQL has no such order' from {table}
-             where order_id is not null and not exists (select from shop_order where id = order_id)
+             where {counts} and not exists (select from shop_order where id = order_id)
                  and not ({stays} and exists (select from archive where order_id < first_id(before)))"
         );
         ("row_without_order", statement)

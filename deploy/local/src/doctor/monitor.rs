@@ -36,6 +36,8 @@ const STATE_FILE: &str = "monitor.json";
 
 /// Has the first findings of the last audit, or nothing.
 const AUDIT_FILE: &str = "last-audit";
+/// Exists while audits do not finish, since the first of them.
+const UNFINISHED_FILE: &str = "unfinished-audit";
 const MAX_AUDIT_LINES: usize = 10;
 
 /// The exit code of `chaos audit` if the stores differ.
@@ -56,6 +58,8 @@ struct Seen {
     first_s: u64,
     last_s: u64,
     is_told: bool,
+    /// This machine reported its begin, so it reports its end.
+    is_own: bool,
 }
 
 /// Names and texts.
@@ -73,6 +77,7 @@ impl State {
                 first_s: now_s,
                 last_s: now_s,
                 is_told: false,
+                is_own: false,
             });
             seen.text = text;
             seen.last_s = now_s;
@@ -96,11 +101,12 @@ impl State {
         news
     }
 
-    fn mark_told(&mut self, news: &News) {
+    fn mark_told(&mut self, news: &News, is_own: impl Fn(&str) -> bool) {
         for (name, _) in &news.begun {
-            self.problems
-                .entry(name.clone())
-                .and_modify(|seen| seen.is_told = true);
+            self.problems.entry(name.clone()).and_modify(|seen| {
+                seen.is_told = true;
+                seen.is_own = is_own(name);
+            });
         }
         for (name, _) in &news.ended {
             self.problems.remove(name);
@@ -127,9 +133,13 @@ pub(crate) fn tell_owners(
         state.owners_read_s = now_s;
     }
     let news = state.observe(failures, now_s);
-    let sent = send(settings, &state.owners, &news, is_own);
+    let is_mailed = |name: &str| match state.problems.get(name) {
+        Some(seen) if seen.is_told => seen.is_own,
+        _ => is_own(name),
+    };
+    let sent = send(settings, &state.owners, &news, is_mailed);
     if sent.is_ok() {
-        state.mark_told(&news);
+        state.mark_told(&news, is_own);
     }
     let changed = serde_json::to_vec(&state)?;
     // A full disk is one of the problems, and a mail without its mark would come again and again.
@@ -186,9 +196,12 @@ pub(crate) fn audit_if_due(
 ) -> anyhow::Result<()> {
     let file = folder.join(AUDIT_FILE);
     let agreed = fs::metadata(&file).ok().filter(|found| found.len() == 0);
-    let age = agreed.and_then(|found| found.modified().ok()?.elapsed().ok());
-    if age.is_some_and(|age| age < AUDIT_INTERVAL) {
+    if agreed.and_then(age).is_some_and(|age| age < AUDIT_INTERVAL) {
         return Ok(());
+    }
+    let unfinished = folder.join(UNFINISHED_FILE);
+    if !unfinished.exists() {
+        write_private(&unfinished, b"")?;
     }
     let mut chaos = Command::new(Programs::build(&["chaos"], false)?.path("chaos"));
     let secrets = tempfile::tempdir()?;
@@ -214,10 +227,23 @@ pub(crate) fn audit_if_due(
         let lines = printed.lines().take(MAX_AUDIT_LINES);
         findings = format!("\n{}", Vec::from_iter(lines).join("\n"));
     }
-    write_private(&file, findings.as_bytes())
+    write_private(&file, findings.as_bytes())?;
+    Ok(fs::remove_file(unfinished)?)
+}
+
+fn age(file: fs::Metadata) -> Option<Duration> {
+    file.modified().ok()?.elapsed().ok()
 }
 
 pub(crate) fn last_audit(folder: &Path) -> Finding {
+    let unfinished = fs::metadata(folder.join(UNFINISHED_FILE)).ok();
+    ensure!(
+        unfinished
+            .and_then(age)
+            .is_none_or(|age| age < AUDIT_INTERVAL),
+        "no audit has finished for a day. Run `{} audit`, which says what fails",
+        tool("chaos")
+    );
     let Ok(findings) = fs::read_to_string(folder.join(AUDIT_FILE)) else {
         return Ok("the first one runs an hour after the start".to_owned());
     };
@@ -245,11 +271,20 @@ mod tests {
             let failures = failing(now_s).then(|| (name.to_owned(), now_s.to_string()));
             let news = state.observe(Vec::from_iter(failures), now_s);
             if news != News::default() && can_send(now_s) {
-                state.mark_told(&news);
+                state.mark_told(&news, |_| true);
                 sent.push(now_s);
             }
         }
         sent
+    }
+
+    #[test]
+    fn a_day_without_a_finished_audit_is_a_problem() {
+        let folder = tempfile::tempdir().unwrap();
+        let marker = fs::File::create(folder.path().join(UNFINISHED_FILE)).unwrap();
+        last_audit(folder.path()).unwrap();
+        marker.set_modified(UNIX_EPOCH).unwrap();
+        last_audit(folder.path()).unwrap_err();
     }
 
     #[test]
