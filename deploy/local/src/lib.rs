@@ -28,6 +28,7 @@ mod node_ids;
 mod own_program;
 mod package;
 mod packaged;
+mod parallel;
 mod payment_provider;
 mod postgres_data;
 mod postgres_roles;

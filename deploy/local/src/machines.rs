@@ -36,7 +36,6 @@ pub(crate) use doctor::{monitor, run as doctor};
 pub(crate) use forget::region;
 pub(crate) use health::print_status;
 pub(crate) use machine::Machine;
-pub(crate) use system::ask_all;
 pub(crate) use upkeep::{backup, run as upkeep};
 
 use crate::{packaged, real_shop, settings::Settings, topology_dir::TopologyDir};

@@ -12,7 +12,7 @@ use uuid::Uuid;
 
 use super::{
     allocate::Allocated,
-    command::{Command, Line, LogTime},
+    command::{Command, Line, LogTime, Setting},
     few::Versions,
     levels::{Level, MAX_ON_HAND, SkuStock, share},
     outcome::Outcome,
@@ -137,7 +137,11 @@ impl Inventory {
             Command::Extend { id, ttl_ms } => self.extend(*id, *ttl_ms),
             Command::Acknowledge { ids } => self.acknowledge(ids, None),
             Command::AcknowledgeAndKeep { ids, keep_ms } => self.acknowledge(ids, Some(*keep_ms)),
-            Command::Configure(setting) => Outcome::of(self.configure(setting)),
+            Command::Configure(Setting::Watermark(at)) => {
+                self.watermark = self.watermark.max(*at);
+                Outcome::of(OutcomeCode::Ok)
+            }
+            Command::Configure(setting) => Outcome::of(self.settings.change(setting)),
             Command::Expire { limit } => self.expire(*limit),
             Command::ComputeHash => Outcome::of(OutcomeCode::Ok),
             Command::Count {

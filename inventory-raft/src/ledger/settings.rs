@@ -5,10 +5,7 @@ use std::collections::BTreeSet;
 use inventory_api::OutcomeCode;
 use serde::{Deserialize, Serialize};
 
-use super::{
-    command::{LogTime, Setting},
-    state::Inventory,
-};
+use super::command::{LogTime, Setting};
 
 /// More regions than any shop has.
 const MAX_DRAINED: usize = 64;
@@ -24,18 +21,16 @@ pub struct Settings {
     pub restored_at: Option<LogTime>,
 }
 
-impl Inventory {
-    pub(super) fn configure(&mut self, setting: &Setting) -> OutcomeCode {
-        let settings = &mut self.settings;
+impl Settings {
+    pub(super) fn change(&mut self, setting: &Setting) -> OutcomeCode {
         match setting {
-            Setting::Drain(_) if settings.drained.len() >= MAX_DRAINED => {
-                return OutcomeCode::Overflow;
-            }
-            Setting::Drain(region) => _ = settings.drained.insert(region.clone()),
-            Setting::Undrain(region) => _ = settings.drained.remove(region),
-            Setting::PinLeader(region) => settings.pinned_leader.clone_from(region),
-            Setting::Reconciled => settings.restored_at = None,
-            Setting::Watermark(at) => self.watermark = self.watermark.max(*at),
+            Setting::Drain(_) if self.drained.len() >= MAX_DRAINED => return OutcomeCode::Overflow,
+            Setting::Drain(region) => _ = self.drained.insert(region.clone()),
+            Setting::Undrain(region) => _ = self.drained.remove(region),
+            Setting::PinLeader(region) => self.pinned_leader.clone_from(region),
+            Setting::Reconciled => self.restored_at = None,
+            // The state keeps it beside the settings.
+            Setting::Watermark(_) => {}
         }
         OutcomeCode::Ok
     }

@@ -8,6 +8,7 @@ mod breaker;
 mod health;
 mod overview;
 mod probe;
+mod problem;
 mod problems;
 mod report;
 
@@ -19,7 +20,8 @@ pub use breaker::{BreakerSettings, Outcome, State};
 pub use health::{Attempt, Health};
 pub use overview::{Expiry, Overview, RegionOverview, is_drained};
 pub use probe::{PROBE_OFTEN, PROBE_RARELY, Primary, probe_instance};
-pub use problems::{ShopProblem, problems};
+pub use problem::ShopProblem;
+pub use problems::problems;
 pub use report::{DatabaseReport, Distances, REPORT_PATH, Report, Standby, primary_region};
 
 /// What an instance may have done before another one gets the same request.

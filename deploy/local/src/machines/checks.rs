@@ -249,7 +249,7 @@ pub(super) struct Probes {
 
 /// A refused connection takes one round trip too.
 pub(super) fn probe(settings: &Settings) -> Probes {
-    let answers = system::ask_all(&settings.machines, |machine| {
+    let answers = crate::parallel::ask_all(&settings.machines, |machine| {
         let address = SocketAddr::new(machine.address, settings.shop.port);
         let once = |_| {
             let began = Instant::now();

@@ -12,7 +12,7 @@ use super::{
     health,
     layout::{self, WIREGUARD_PORT},
     machine::Machine,
-    peers, system, tunnel,
+    peers, tunnel,
 };
 use crate::{
     doctor::{self, Finding, Report, https, monitor},
@@ -43,7 +43,7 @@ pub(crate) fn run(machine: &Machine, send_to: Option<Address>) -> anyhow::Result
     report.add("failover", redundancy.map(survives));
     check_regularly(&mut report, machine, &settings);
     let regions = &machine.shared.regions;
-    let findings = system::ask_all(regions, |region| {
+    let findings = crate::parallel::ask_all(regions, |region| {
         let address = [(region.address, settings.shop.port).into()];
         https::check_at(&settings.admin, &address, &settings.https, EDGE_LOG)?;
         https::check_at(&settings.shop, &address, &settings.https, EDGE_LOG)

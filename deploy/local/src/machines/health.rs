@@ -10,7 +10,7 @@ use deploy_api::{Process, ProcessKind};
 use local_servers::readiness;
 use serde_json::json;
 
-use super::{etcd::Etcd, machine::Machine, postgres, shared::Region, system};
+use super::{etcd::Etcd, machine::Machine, postgres, shared::Region};
 use crate::{
     postgres_roles,
     region::Shop,
@@ -41,7 +41,7 @@ pub(super) fn is_ready(region: &Region, kind: ProcessKind) -> anyhow::Result<()>
 
 /// Each process, and why it is not ready.
 pub(super) fn processes(machine: &Machine) -> Vec<(Process, Option<String>)> {
-    system::ask_all(&machine.topology().processes, |process| {
+    crate::parallel::ask_all(&machine.topology().processes, |process| {
         let region = machine.shared.region(&process.region);
         let ready = region.and_then(|region| is_ready(region, process.kind));
         let reason = ready.err().map(|error| error.to_string());

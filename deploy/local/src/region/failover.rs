@@ -4,7 +4,7 @@ use deploy_api::{Process, ProcessKind, Topology};
 use local_servers::readiness;
 use serde_json::Value;
 
-use crate::machines::ask_all;
+use crate::parallel::ask_all;
 
 /// Only for a topology with standbys.
 #[derive(Clone, Debug, Default)]

@@ -17,7 +17,7 @@ use super::{
     failover::Failover,
     state::{Node, State},
 };
-use crate::{build::Programs, machines::ask_all};
+use crate::{build::Programs, parallel::ask_all};
 
 /// Entries that a healthy node may lack. A busy leader writes as many in a second.
 const MAX_LAG: u64 = 1_000;
