@@ -321,9 +321,9 @@ impl Checkpoint {
 
 /// Holds what may have happened in the gap: invoice numbers, payouts and shipments.
 async fn hold(sql: &mut PgConnection, gap: &Gap) -> sqlx::Result<()> {
-    let unlimited =
-        "set local storefront.holds_after_rewind = 'no'; set local statement_timeout = 0";
-    sql.execute(unlimited).await?;
+    sql.execute("set local storefront.holds_after_rewind = 'no'")
+        .await?;
+    sql.execute("set local statement_timeout = 0").await?;
     sql.execute("update payout_guard set checked_table = null")
         .await?;
     sqlx::query(ADD_NOTES).bind(NOTE).execute(&mut *sql).await?;
