@@ -89,7 +89,7 @@ fn mutated(column: &str, kind: &str) -> String {
         "text[]" => format!("{value} || '{{x}}'"),
         "bytea" => format!("{value} || 'x'"),
         "jsonb" => format!(
-            "case when {value} ? 'quantity' then jsonb_set({value}, '{{quantity}}', to_jsonb(({value} ->> 'quantity')::bigint + 1)) \
+            "case when {value} ? 'quantity' then jsonb_set({value}, '{{quantity}}', to_jsonb(({value} ->> 'quantity')::bigint + 1))::text \
              when {value}::text ~ '\": [1-9]' then regexp_replace({value}::text, '(\": )([1-9])', '\\11\\2') \
              else regexp_replace({value}::text, '(\": \"|^\")', '\\1x') end::jsonb"
         ),
