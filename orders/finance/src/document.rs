@@ -22,7 +22,7 @@ use std::time::{Duration, Instant};
 use catalog_api::{CatalogClient, CurrentBrand, Good, GoodsRequest};
 use futures_util::{StreamExt, stream};
 use orders_api::messages;
-use orders_db::{Connections, DatabaseError, give_way};
+use orders_db::{Connections, DatabaseError};
 use orders_records::{OrderAggregate, StateStore, provision};
 use orders_settings::{BusinessStore, CurrentSettings};
 use paper::{Paper, PaperError};
@@ -242,7 +242,6 @@ impl Documents {
     }
 
     async fn pass(&self) -> Result<Progress, DatabaseError> {
-        give_way().await;
         let old = numbers::number_old(&self.sql, &self.seller().await.in_lines()).await;
         // After a failure, `issue_next` numbers them, but more slowly.
         let old = skip_failed("old invoices", old).unwrap_or(0);

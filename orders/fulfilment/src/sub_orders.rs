@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::StatusCode;
 use orders_api::{LatePart, PartForSeller, paths::admin};
-use orders_db::{after_sale, give_way};
+use orders_db::after_sale;
 use orders_http::{Answer, database_failed, no_such_order};
 use storefront_service::{Staff, private};
 use storefront_types::{MAX_PAGE_LIMIT, OrderId, Page, SellerId};
@@ -33,7 +33,6 @@ pub(crate) async fn for_message(
     State(app): State<Arc<App>>,
     Path((id, seller)): Path<(OrderId, SellerId)>,
 ) -> Answer {
-    give_way().await;
     let found = after_sale(app.states.read(id)).await;
     let found = found.map_err(database_failed)?;
     let detail = found.and_then(|order| order.for_seller(&seller));

@@ -5,7 +5,7 @@ use axum::{
     extract::{Path, State},
 };
 use http::StatusCode;
-use orders_db::{DatabaseError, after_sale, give_way};
+use orders_db::{DatabaseError, after_sale};
 use orders_http::{Answer, cursor, database_failed, no_such_order};
 use serde::Deserialize;
 use shopify::{ImportReport, Parsed, history::ImportedOrder, messages};
@@ -104,7 +104,6 @@ async fn store(
     Parsed { items, mut report }: Parsed<ImportedOrder>,
 ) -> Result<ImportReport, DatabaseError> {
     for batch in items.chunks(BATCH_SIZE) {
-        give_way().await;
         report.count(batch.len(), history.add(batch).await?);
     }
     if report.imported > 0 {

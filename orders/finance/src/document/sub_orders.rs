@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use orders_db::{DatabaseError, give_way};
+use orders_db::DatabaseError;
 use orders_records::OrderAggregate;
 use storefront_service::{
     background_context,
@@ -125,7 +125,6 @@ impl Documents {
     async fn number_waiting(&self) -> Result<(), DocumentError> {
         let mut last: Option<SellerId> = None;
         loop {
-            give_way().await;
             let mut sellers = of_sellers::waiting(&self.sql, last.as_ref()).await?;
             for seller in &sellers {
                 skip_failed(seller, self.number_those_of(seller).await);

@@ -8,7 +8,7 @@ use http::StatusCode;
 use orders_api::{
     MAX_ORDERS_TO_TELL, NO_SHIPPING, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest,
 };
-use orders_db::{after_sale, give_way, within};
+use orders_db::{after_sale, within};
 use orders_http::{Answer, database_failed};
 use storefront_service::{ProblemResponse, StrictJson, events::MissedRequest, invalid, private};
 use storefront_types::OrderId;
@@ -22,7 +22,6 @@ const READ_BUDGET: Duration = Duration::from_secs(2);
 
 /// An order with its history for `notifications`, which has no staff token.
 pub(crate) async fn order(State(app): State<Arc<App>>, Path(id): Path<String>) -> Answer {
-    give_way().await;
     let order = after_sale(app.order_to_notify(&id)).await?;
     Ok(private(StatusCode::OK, &order))
 }
@@ -37,7 +36,6 @@ pub(crate) async fn orders(
         return Err(invalid("ids", &reason));
     }
     let until = Instant::now() + READ_BUDGET;
-    give_way().await;
     after_sale(read_orders(&app, request, until)).await
 }
 
@@ -77,7 +75,6 @@ pub(crate) async fn missed_events(
     State(app): State<Arc<App>>,
     StrictJson(request): StrictJson<MissedRequest>,
 ) -> Answer {
-    give_way().await;
     let read = within(async {
         let mut sql = app.sql.acquire().await?;
         orders_outbox::missed_events(&mut sql, &request).await
