@@ -91,9 +91,12 @@ pub(super) fn unit(kind: ProcessKind) -> String {
     }
 }
 
-/// The way to make a machine empty again, for messages.
+/// The way to make a machine empty again, for messages. The target stops before its units do, and
+/// WireGuard after all of them.
 pub(super) fn reset() -> String {
-    format!("run `systemctl disable --now {TARGET}`, and move {FOLDER_OF_MACHINE} away")
+    format!(
+        "run `systemctl disable --now {TARGET} && systemctl stop wg-quick@{INTERFACE}`, and move {FOLDER_OF_MACHINE} away"
+    )
 }
 
 pub(super) fn own(name: &str) -> PathBuf {
