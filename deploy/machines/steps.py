@@ -4,13 +4,25 @@ import json
 import os
 import re
 import subprocess
-import textwrap
 import time
 from collections.abc import Callable
-from functools import partial
 from pathlib import Path
 
+import runbooks
 import world
+from guide import (
+    SETTINGS,
+    SURVIVES,
+    bring_backup,
+    copy_backup,
+    edit,
+    install,
+    is_healthy,
+    join,
+    machines,
+    primary,
+    quote,
+)
 from lab import (
     AP,
     EU,
@@ -26,66 +38,10 @@ from lab import (
 )
 from users import Browser, Shop
 
-GUIDES = Path(__file__).parents[2] / "docs/operate"
-SETTINGS = "/etc/storefront/shop.env"
-SURVIVES = "survives the loss of any one machine"
-
 # The drills run at their own rate, unless the machines share a few cores with debug binaries. At one shopper a second, an edge has one
 # checkout at a time, so a slow one counts as an outage.
 SHOPPERS = os.environ.get("RATE", "1" if Path(os.environ.get("PROGRAMS") or "debug").name == "debug" else "")
 RATE = SHOPPERS and f"--rate {SHOPPERS}"
-
-
-def quote(page: str, words: str) -> str:
-    """The first code on a page that contains the words."""
-    for block, line in re.findall(r"```\w*\n(.*?)```|`(.*?)`", (GUIDES / f"{page}.md").read_text(), re.DOTALL):
-        if words in block + line:
-            return textwrap.dedent(block + line)
-    raise Failure(f"docs/operate/{page}.md has no command with `{words}`")
-
-
-def machines(**changes: str) -> str:
-    return ",".join(f"{machine.name}={changes.get(machine.name, machine.address)}" for machine in REGIONS)
-
-
-def edit(machine: Machine, **settings: str) -> None:
-    world.will_edit(**settings)
-    machine.run(f"sudoedit {SETTINGS}")
-
-
-def join(region: str) -> str:
-    return quote("machines", "ssh REGION").strip().replace("REGION", region)
-
-
-def install(*empty: Machine) -> None:
-    for machine in empty:
-        machine.run(quote("machines", "apt-get install"))
-
-
-def is_healthy(*each: Machine) -> None:
-    for machine in each:
-        eventually(partial(machine.run, "sudo storefront doctor"))
-    each[-1].run("sudo storefront chaos audit")
-
-
-def primary() -> Machine:
-    _, status = US.attempt("storefront status --output json")
-    found = [process["region"] for process in json.loads(status)["processes"] if (process["note"] or "").startswith("primary")]
-    expect(len(found) == 1, status)
-    return next(machine for machine in REGIONS if machine.name == found[0])
-
-
-def copy_backup(source: Machine) -> None:
-    newest = source.run("sudo storefront backup").split()[-1]
-    run("rm", "-rf", SHARED / "backup")
-    run("cp", "--archive", source.file(newest), SHARED / "backup")
-    run("cp", source.file(SETTINGS), SHARED / "shop.env")
-
-
-def bring_backup(machine: Machine) -> None:
-    """As `scp` leaves it: only root can read it."""
-    world.add_files(machine)
-    machine.run(f"cp -r /lab/backup BACKUP; chown -R root: BACKUP; chmod -R go= BACKUP; install -m 640 -g storefront /lab/shop.env {SETTINGS}")
 
 
 def one_machine() -> None:
@@ -377,4 +333,7 @@ def create() -> None:
 
 
 # Each continues the shop of the one before, except `one_machine` and `create`.
-STEPS: list[Callable[[], None]] = [one_machine, one_machine_restore, grow, drills, replace, power_cut, upgrade, change, ports, new_secrets, all_lost, create]
+STEPS: list[Callable[[], None]] = [
+    *(one_machine, one_machine_restore, grow, drills, replace, power_cut, upgrade, change, ports, new_secrets, all_lost),
+    *(create, runbooks.region_loss, runbooks.no_problem_stays, runbooks.postgres_rewind, runbooks.quorum_loss),
+]

@@ -54,6 +54,12 @@ def staff(machine: Machine) -> Browser:
     return Browser(machine, API_KEY, "admin.shop.example")
 
 
+def check_out(shopper: Browser) -> dict[str, Any]:
+    shopper.ask("/v1/cart/add", {"sku": SKU, "quantity": 1})
+    contact = {"email": f"{uuid.uuid4().hex}@example.org"}
+    return shopper.ask("/v1/orders/checkout", {"contact": contact, "delivery_address": ADDRESS, "payment_method": "pm_card_visa"})
+
+
 def noise() -> bytes:
     """A PNG that no shop has yet."""
     rows = b"".join(b"\0" + uuid.uuid4().bytes * 4 for _ in range(64))
@@ -78,7 +84,7 @@ class Shop:
 
     def fill(self, machine: Machine, psql: str) -> None:
         """`psql` opens the database `accounts`. Only a person with a passkey can create an API key otherwise."""
-        row = f"gen_random_uuid(), sha256('{API_KEY}'), 'lab', '{{products,prices,stock,orders,content}}', now() + interval '1 day'"
+        row = f"gen_random_uuid(), sha256('{API_KEY}'), 'lab', '{{products,prices,stock,orders,content,sales,sell,ship,refunds}}', now() + interval '1 day'"
         machine.run(f'{psql} --command "insert into api_key (id, hash, name, permissions, expires_at) values ({row})"')
         merchant = staff(machine)
         eventually(lambda: merchant.ask("/admin/v1/products"))
@@ -93,9 +99,7 @@ class Shop:
 
     def buy(self, machine: Machine) -> None:
         shopper = Browser(machine)
-        shopper.ask("/v1/cart/add", {"sku": SKU, "quantity": 1})
-        contact = {"email": f"{uuid.uuid4().hex}@example.org"}
-        order = shopper.ask("/v1/orders/checkout", {"contact": contact, "delivery_address": ADDRESS, "payment_method": "pm_card_visa"})
+        order = check_out(shopper)
         self.orders[order["id"]] = shopper.token
         self.save()
 
