@@ -1,7 +1,6 @@
 //! `accounts`: sign-in, sessions and profiles of shoppers.
 
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use storefront_allocator as _;
 
 fn main() -> anyhow::Result<()> {
     accounts::program::main()

@@ -2,9 +2,7 @@
 
 use std::process::ExitCode;
 
-/// A response allocates many small values, and mimalloc is designed for this.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use storefront_allocator as _;
 
 fn main() -> anyhow::Result<ExitCode> {
     catalog::program::main()

@@ -2,9 +2,7 @@
 
 use std::process::ExitCode;
 
-/// Checkouts allocate and free many small values on every core. mimalloc is designed for this.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use storefront_allocator as _;
 
 fn main() -> anyhow::Result<ExitCode> {
     orders::program::main()

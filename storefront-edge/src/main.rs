@@ -1,8 +1,6 @@
 //! `storefront-edge`: one edge of one region.
 
-/// Faster than the system's allocator with many threads.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
+use storefront_allocator as _;
 
 fn main() -> anyhow::Result<()> {
     storefront_edge::program::main()

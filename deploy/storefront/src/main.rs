@@ -17,11 +17,8 @@ use anyhow::Context;
 use clap::FromArgMatches;
 use clap_complete::Shell;
 use deploy_api::installation::{self, Installed};
+use storefront_allocator as _;
 use storefront_service::command_output;
-
-/// The services allocate and free many small values on every core. mimalloc is designed for this.
-#[global_allocator]
-static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     installation::declare(Installed {
