@@ -24,7 +24,7 @@ use super::{
     foreign,
     known_words::KnownWords,
     prices::Currencies,
-    variants::{self, IndexedVariant},
+    variants::{self, NewVariant},
 };
 
 /// Products can be sorted by this number of bytes of their title.
@@ -337,7 +337,7 @@ pub(crate) fn document(
         }
     }
     let sales = values.sale_prices(sales, content);
-    let indexed = content.variants.iter().map(|variant| IndexedVariant {
+    let indexed = content.variants.iter().map(|variant| NewVariant {
         stock_key: key(variant.sku.as_str()),
         prices: currencies.prices(content, variant, |currency| sales.of(variant, currency)),
         options: variant

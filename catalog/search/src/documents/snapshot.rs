@@ -32,7 +32,7 @@ use super::{
     repricing::Repricing,
     schema::{Fields, IndexedProduct, extras_key},
     synonyms::Synonyms,
-    variants::{self, IndexedVariant},
+    variants::{self, Variants},
 };
 
 /// A merge can end between the reads of the segments and of their list.
@@ -92,9 +92,9 @@ impl Columns {
         variants::stock_keys(self.stock_key.as_ref(), document)
     }
 
-    /// Empty for a product with one variant.
-    pub(crate) fn variants(&self, document: DocId) -> Vec<IndexedVariant> {
-        variants::of(self.stock_key.as_ref(), document)
+    /// `None` for a product with one variant.
+    pub(crate) fn variants(&self, document: DocId) -> Option<Variants<'_>> {
+        Variants::of(self.stock_key.as_ref()?, document)
     }
 
     /// Reads the prices of a block of documents.

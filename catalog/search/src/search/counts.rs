@@ -1,7 +1,6 @@
 //! Counts the matches of a search by facet value.
 
 use std::{
-    collections::BTreeSet,
     sync::Arc,
     time::{Duration, Instant},
 };
@@ -14,7 +13,10 @@ use tantivy::{
 
 use super::filter::Filter;
 use crate::{
-    documents::{Columns, Counts, Snapshot, variants::IndexedVariant},
+    documents::{
+        Columns, Counts, Snapshot,
+        variants::{IndexedVariant, Variants},
+    },
     stock::Availability,
 };
 
@@ -94,11 +96,12 @@ impl Counts {
         }
         if filter.variant_filters() > 0 {
             for (document, number) in kept.iter().zip(numbers) {
-                let all = columns.variants(*document);
-                self.remove_other_variants(&all, filter, stock, stock.has_units(*number));
+                if let Some(all) = columns.variants(*document) {
+                    self.remove_other_variants(all, filter, stock, stock.has_units(*number));
+                }
             }
         }
-        filter.read_prices(columns, stock, kept, values);
+        filter.read_prices(columns, stock, kept, values, None);
         for price in values.iter().copied() {
             let (min, max) = self.price.unwrap_or((price, price));
             self.price = Some((min.min(price), max.max(price)));
@@ -114,24 +117,30 @@ impl Counts {
     /// Takes back what a product has counted only for variants that do not meet the filters.
     fn remove_other_variants(
         &mut self,
-        all: &[IndexedVariant],
+        all: Variants<'_>,
         filter: &Filter,
         stock: &Availability,
         has_units: bool,
     ) {
-        let (accepted, others): (Vec<_>, Vec<_>) = all
-            .iter()
-            .partition(|variant| filter.accepts(variant, stock));
-        let in_stock = |variant: &&IndexedVariant| stock.variant_has_units(variant.stock_key);
-        if has_units && !others.is_empty() && !accepted.iter().any(in_stock) {
+        let is_accepted = |variant: &IndexedVariant<'_>| filter.accepts(variant, stock);
+        if all.clone().all(|variant| is_accepted(&variant)) {
+            return;
+        }
+        let mut is_available = false;
+        let mut options = Vec::new();
+        for variant in all {
+            let is_other = !is_accepted(&variant);
+            is_available |= !is_other && stock.variant_has_units(variant.stock_key());
+            options.extend(variant.options().map(|value| (value, is_other)));
+        }
+        if has_units && !is_available {
             self.available = self.available.saturating_sub(1);
         }
-        let options = |variants: Vec<&IndexedVariant>| -> BTreeSet<u64> {
-            let values = variants.into_iter().flat_map(|variant| &variant.options);
-            values.copied().collect()
-        };
-        for value in options(others).difference(&options(accepted)) {
-            let value = usize::try_from(*value).ok();
+        // Of each value, an accepted variant stays if there is one.
+        options.sort_unstable();
+        options.dedup_by_key(|(value, _)| *value);
+        for (value, _) in options.into_iter().filter(|(_, is_other)| *is_other) {
+            let value = usize::try_from(value).ok();
             if let Some(count) = value.and_then(|value| self.values.get_mut(value)) {
                 *count = count.saturating_sub(1);
             }

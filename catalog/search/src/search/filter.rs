@@ -1,6 +1,9 @@
 //! The filters of a search. The index applies categories, brands and options; the rest is compared
 //! for each match. One variant must meet all filters on options, price and stock.
 
+#[cfg(test)]
+mod tests;
+
 use storefront_types::Currency;
 use tantivy::{
     DocAddress, DocId, Term,
@@ -10,7 +13,10 @@ use tantivy::{
 
 use super::{request::ProductsQuery, text_query::all};
 use crate::{
-    documents::{Columns, FacetValue, IndexedProduct, Snapshot, variants::IndexedVariant},
+    documents::{
+        Columns, FacetValue, IndexedProduct, Snapshot,
+        variants::{IndexedVariant, Variants},
+    },
     stock::Availability,
 };
 
@@ -192,10 +198,29 @@ impl Filter {
         if self.price.is_none() && self.variant_filters() < 2 {
             return true;
         }
-        match &columns.variants(document)[..] {
-            [] => self.accepts_price(columns.price(self.price_place, document)),
-            all => all.iter().any(|variant| self.accepts(variant, stock)),
+        let listed = columns.price(self.price_place, document);
+        match self.variants_to_compare(columns, document, listed) {
+            Some(mut all) => all.any(|variant| self.accepts(&variant, stock)),
+            None => self.accepts_price(listed),
         }
+    }
+
+    /// `None` if the price that a list without filters shows decides alone.
+    fn variants_to_compare<'a>(
+        &self,
+        columns: &'a Columns,
+        document: DocId,
+        listed: u64,
+    ) -> Option<Variants<'a>> {
+        // In another currency, a list can show a price that is not the lowest one.
+        let is_decided = self.price_place == 0
+            && self.price.is_some_and(|(min, max)| {
+                listed > max || listed >= min && self.variant_filters() == 1
+            });
+        if is_decided {
+            return None;
+        }
+        columns.variants(document)
     }
 
     fn accepts_price(&self, price: u64) -> bool {
@@ -216,32 +241,35 @@ impl Filter {
             + usize::from(self.available == Some(true))
     }
 
-    pub(crate) fn accepts(&self, variant: &IndexedVariant, stock: &Availability) -> bool {
-        let has = |value: &u32| variant.options.contains(&u64::from(*value));
+    pub(crate) fn accepts(&self, variant: &IndexedVariant<'_>, stock: &Availability) -> bool {
+        let has = |value: &u32| variant.options().any(|option| option == u64::from(*value));
         self.options().all(|values| values.iter().any(has))
             && self.accepts_price(variant.price(self.price_place))
-            && (self.available != Some(true) || stock.variant_has_units(variant.stock_key))
+            && (self.available != Some(true) || stock.variant_has_units(variant.stock_key()))
     }
 
     /// Reads the prices that the list shows: those of the cheapest variants that meet the filters.
+    /// A product without such a variant gets `unmatched`, if there is one.
     pub(crate) fn read_prices(
         &self,
         columns: &Columns,
         stock: &Availability,
         documents: &[DocId],
         prices: &mut [u64],
+        unmatched: Option<u64>,
     ) {
         columns.read_prices(self.price_place, documents, prices);
         if self.variant_filters() == 0 {
             return;
         }
         for (document, price) in documents.iter().zip(prices) {
-            let all = columns.variants(*document);
-            let accepted = all.iter().filter(|variant| self.accepts(variant, stock));
-            let lowest = accepted
-                .map(|variant| variant.price(self.price_place))
-                .min();
-            *price = lowest.unwrap_or(*price);
+            if let Some(all) = self.variants_to_compare(columns, *document, *price) {
+                let accepted = all.filter(|variant| self.accepts(variant, stock));
+                let lowest = accepted
+                    .map(|variant| variant.price(self.price_place))
+                    .min();
+                *price = lowest.or(unmatched).unwrap_or(*price);
+            }
         }
     }
 
@@ -257,7 +285,8 @@ impl Filter {
             .columns
             .get(address.segment_ord as usize)?
             .variants(address.doc_id);
-        let accepted: Vec<bool> = all.iter().map(|one| self.accepts(one, stock)).collect();
+        let all = all.into_iter().flatten();
+        let accepted: Vec<bool> = all.map(|one| self.accepts(&one, stock)).collect();
         // The last one may have sold out during the search.
         if accepted.contains(&true) {
             let mut accepted = accepted.into_iter();

@@ -195,7 +195,9 @@ fn read_keys(
 ) {
     match sort {
         Sort::Relevance => columns.rank.get_vals(documents, keys),
-        Sort::PriceAsc | Sort::PriceDesc => filter.read_prices(columns, stock, documents, keys),
+        // Products that do not match come last, so their variants are not compared again.
+        Sort::PriceAsc => filter.read_prices(columns, stock, documents, keys, Some(u64::MAX)),
+        Sort::PriceDesc => filter.read_prices(columns, stock, documents, keys, Some(0)),
         Sort::Newest => keys.copy_from_slice(numbers),
         Sort::Rating => columns.rating.get_vals(documents, keys),
         Sort::Title => {
