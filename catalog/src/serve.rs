@@ -129,7 +129,7 @@ pub async fn serve(
         jobs.start(
             "price-rules",
             "pages use the last known rules for prices",
-            &(pool.clone(), orders, leadership),
+            &(pool.clone(), orders, leadership.clone()),
             price_rules::follow,
         );
     }
@@ -137,8 +137,8 @@ pub async fn serve(
         jobs.start(
             "in_advance",
             "the inventory learns of changed backorder limits later",
-            &(pool, inventory),
-            backorders::follow,
+            &(pool, inventory, leadership.wakeups().clone()),
+            backorders::run,
         );
     }
     if let Some(url) = &args.redis_url {

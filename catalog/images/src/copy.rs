@@ -74,7 +74,8 @@ impl ImageCopier {
                 .await
                 .map(Progress::more_if)
         };
-        job.every(PAUSE, pass).await;
+        let wakeups = leadership.wakeups();
+        wakeups.run(&job, PAUSE, |due| due.has_images, pass).await;
     }
 
     /// Copies the images of one product. Returns false if nothing is due, or a standby lags.

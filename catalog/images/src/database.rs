@@ -144,6 +144,20 @@ impl Database {
         Ok(files.collect())
     }
 
+    pub(crate) async fn has_changes_after(
+        &self,
+        stored: i64,
+        deleted: i64,
+    ) -> Result<bool, sqlx::Error> {
+        let has_changes = sqlx::query_scalar(
+            "select coalesce((select max(sequence) from image_file where content is not null) > $1
+                 or (select max(sequence) from image_file where content is null) > $2, false)",
+        );
+        let has_changes = has_changes.bind(stored).bind(deleted);
+        self.watched(QUERY_TIMEOUT, has_changes.fetch_one(&self.pool))
+            .await
+    }
+
     pub(crate) async fn stored_after(&self, sequence: i64) -> Result<Vec<Change>, sqlx::Error> {
         let list = "select sequence, name, octet_length(content) as bytes from image_file
              where sequence > $1 and content is not null order by sequence limit $2";

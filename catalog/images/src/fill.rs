@@ -52,6 +52,12 @@ pub(crate) async fn run(cache: Arc<Cache>, job: Job) {
 
 /// Returns the bytes that it has downloaded.
 async fn pass(cache: &Cache, position: &mut Position) -> anyhow::Result<usize> {
+    let has_changes = cache
+        .database
+        .has_changes_after(position.stored, position.deleted);
+    if !has_changes.await? {
+        return Ok(0);
+    }
     position.deleted = remove_deleted(cache, position.deleted).await?;
     let changes = cache.database.stored_after(position.stored).await?;
     let mut last = position.stored;

@@ -40,7 +40,9 @@ const MAX_WORK: Duration = Duration::from_secs(10 * 60);
 /// Works on imports while this catalog writes the search index. After a crash, another catalog
 /// continues. Never returns.
 pub async fn run_imports((pool, leadership): (Pool, Leadership), job: Job) {
-    job.every(PAUSE, || leadership.if_leader(work(&pool))).await;
+    let pass = || leadership.if_leader(work(&pool));
+    let wakeups = leadership.wakeups();
+    wakeups.run(&job, PAUSE, |due| due.has_imports, pass).await;
 }
 
 /// A file that waits for its preview, or for its import.

@@ -19,7 +19,10 @@ use storefront_service::{
 use storefront_types::{CommandId, Sku};
 use uuid::Uuid;
 
-use crate::record::{ProductRecord, VariantRecord};
+use crate::{
+    record::{ProductRecord, VariantRecord},
+    wakeups::Wakeups,
+};
 
 /// Shoppers can buy goods that the shop does not have yet after this time.
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -84,9 +87,17 @@ pub(crate) async fn store_limits(
         .map(drop)
 }
 
-/// Runs until the program stops. Several catalogs may do this at the same time.
+#[deprecated = "use `run`"]
 pub async fn follow((pool, inventory): (Pool, InventoryClient), job: Job) {
-    job.every(POLL_INTERVAL, || pass(&pool, &inventory)).await;
+    run((pool, inventory, Wakeups::default()), job).await;
+}
+
+/// Runs until the program stops. Several catalogs may do this at the same time.
+pub async fn run((pool, inventory, wakeups): (Pool, InventoryClient, Wakeups), job: Job) {
+    let pass = || pass(&pool, &inventory);
+    wakeups
+        .run(&job, POLL_INTERVAL, |due| due.has_backorders, pass)
+        .await;
 }
 
 /// A command for the inventory.

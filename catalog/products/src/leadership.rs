@@ -5,17 +5,27 @@ use std::sync::{
     atomic::{AtomicBool, Ordering::Relaxed},
 };
 
+use crate::wakeups::Wakeups;
+
 /// Whether this catalog is the leader. Clones share the flag.
 #[derive(Clone, Default)]
-pub struct Leadership(Arc<AtomicBool>);
+pub struct Leadership {
+    is_leader: Arc<AtomicBool>,
+    wakeups: Wakeups,
+}
 
 impl Leadership {
     pub fn set(&self, is_leader: bool) {
-        self.0.store(is_leader, Relaxed);
+        self.is_leader.store(is_leader, Relaxed);
+        self.wakeups.publish(None);
     }
 
     pub fn is_leader(&self) -> bool {
-        self.0.load(Relaxed)
+        self.is_leader.load(Relaxed)
+    }
+
+    pub fn wakeups(&self) -> &Wakeups {
+        &self.wakeups
     }
 
     /// Runs `work` on the leader, and skips it on the others.

@@ -21,3 +21,4 @@ pub mod settings;
 pub mod shopper;
 pub mod staff_search;
 pub mod store;
+pub mod wakeups;

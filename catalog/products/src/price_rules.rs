@@ -10,6 +10,7 @@ use storefront_service::{background_context, jobs::Job};
 use storefront_tls::Peers;
 use texts::zone::Zone;
 use time::{Date, OffsetDateTime};
+use tokio::sync::Mutex;
 
 use crate::{leadership::Leadership, store::PRICE_RULES};
 
@@ -41,11 +42,21 @@ pub async fn today(pool: &Pool) -> Result<Date, sqlx::Error> {
 /// Keeps the copy current while this catalog is the leader. Never returns.
 pub async fn follow((pool, orders, leadership): (Pool, Peers, Leadership), job: Job) {
     job.pause(START).await;
-    job.every(INTERVAL, || leadership.if_leader(update(&pool, &orders)))
-        .await;
+    let stored = Mutex::default();
+    let pass = || async {
+        let settings = leadership.wakeups().settings();
+        update(&pool, &orders, settings, &mut *stored.lock().await).await
+    };
+    job.every(INTERVAL, || leadership.if_leader(pass())).await;
 }
 
-async fn update(pool: &Pool, orders: &Peers) -> anyhow::Result<()> {
+/// `stored` has the rules that PostgreSQL had last, which count until `settings` changes.
+async fn update(
+    pool: &Pool,
+    orders: &Peers,
+    settings: Option<String>,
+    stored: &mut Option<(String, PriceRules)>,
+) -> anyhow::Result<()> {
     let answer = orders
         .get(&background_context(), paths::PRICE_RULES)
         .await?;
@@ -55,7 +66,13 @@ async fn update(pool: &Pool, orders: &Peers) -> anyhow::Result<()> {
         answer.status()
     );
     let rules: PriceRules = serde_json::from_slice(answer.body())?;
+    let known = settings.map(|settings| (settings, rules.clone()));
+    if known.is_some() && known == *stored {
+        return Ok(());
+    }
+    *stored = None;
     if read(&mut *pool.acquire().await?).await? == rules {
+        *stored = known;
         return Ok(());
     }
     let mut sql = pool.begin().await?;

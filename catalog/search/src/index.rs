@@ -15,7 +15,9 @@ use std::{
     time::Duration,
 };
 
-use catalog_products::{database, leadership::Leadership, seller, store, store::SHOP};
+use catalog_products::{
+    database, leadership::Leadership, seller, store, store::SHOP, wakeups::Due,
+};
 use commits::{LONGEST_WAIT, MAX_PENDING};
 use copy::Follower;
 pub(crate) use copy::{Copies, FILE, LIST, file, list};
@@ -50,6 +52,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(200);
 const CHECK: Duration = Duration::from_secs(1);
 
 /// The writer looks for changes this often, even without a notification, because one can be lost.
+/// The jobs that it wakes react as late, unless their work comes with a notification.
 const WRITER_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// Changed products loaded at once.
@@ -319,12 +322,27 @@ impl Indexer {
         let mut is_shown = false;
         let mut committed_at = Instant::now();
         let mut changed_at = Instant::now();
+        let wakeups = self.leadership.wakeups();
+        // What the last pass began with, if it left nothing to do.
+        let mut finished = None;
         while !lost.is_cancelled() {
             if is_shown {
                 job.succeeded();
             }
             let as_of = OffsetDateTime::now_utc();
-            store::publish_scheduled(&self.pool).await?;
+            let due = Due::read(&self.pool, sequence).await?;
+            // Contracts of sellers end with a day.
+            let inputs = Some((due.settings.clone(), due.sellers, as_of.date()));
+            if finished == inputs && !due.has_changes && !due.has_scheduled {
+                wakeups.publish(Some(due));
+                self.confirm(as_of);
+                wait_for_changes(&mut listener, lost).await?;
+                continue;
+            }
+            wakeups.publish(None);
+            if due.has_scheduled {
+                store::publish_scheduled(&self.pool).await?;
+            }
             let sellers = watch.current(&self.pool).await?;
             let settings = load::settings(&self.pool).await?;
             let has_repriced = self.reprice(&writer, &settings).await?;
@@ -381,25 +399,24 @@ impl Indexer {
                     is_shown = true;
                 }
             }
+            finished = inputs.filter(|_| is_shown && pending == 0 && !is_repricing);
             if !is_current {
                 changed_at = Instant::now();
                 continue;
             }
             if pending == 0 {
-                self.current.confirm(as_of);
-                self.copies.confirm(as_of);
+                self.confirm(as_of);
             }
-            if is_repricing {
-                continue;
-            }
-            tokio::select! {
-                // After a timeout, look for changes anyway. An error means that the connection is
-                // broken.
-                heard = timeout(WRITER_POLL_INTERVAL, listener.recv()) => drop(heard.map_or(Ok(None), |heard| heard.map(Some))?),
-                () = lost.cancelled() => {}
+            if !is_repricing {
+                wait_for_changes(&mut listener, lost).await?;
             }
         }
         Ok(())
+    }
+
+    fn confirm(&self, as_of: OffsetDateTime) {
+        self.current.confirm(as_of);
+        self.copies.confirm(as_of);
     }
 
     /// Gives the next products the prices of the running sales. Returns false if all had them.
@@ -479,6 +496,14 @@ impl Indexer {
             "created the search index"
         );
         Ok(())
+    }
+}
+
+/// Fails if the listener's connection is broken.
+async fn wait_for_changes(listener: &mut PgListener, lost: &CancellationToken) -> sqlx::Result<()> {
+    tokio::select! {
+        heard = timeout(WRITER_POLL_INTERVAL, listener.recv()) => heard.ok().transpose().map(drop),
+        () = lost.cancelled() => Ok(()),
     }
 }
 

@@ -25,4 +25,5 @@ mod search;
 mod sellers;
 mod serving;
 mod setup;
+mod wakeups;
 mod without_postgresql;
