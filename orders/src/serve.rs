@@ -72,6 +72,12 @@ fn start(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Job
     );
     features.start_early_jobs(&mut jobs, args, readiness);
     jobs.wait_for(keeper.is_migrated.cancelled_owned());
+    jobs.start(
+        "wakeups",
+        "each job polls PostgreSQL by itself",
+        &sql,
+        orders_db::wake_jobs,
+    );
     orders_outbox::start_jobs(&mut jobs, relays);
     features.start_jobs(&mut jobs);
     let carts = features.checkout.checkouts.carts.clone();

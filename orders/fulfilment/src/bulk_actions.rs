@@ -6,7 +6,7 @@ use axum::{extract::FromRequestParts, response::Response};
 use futures_util::future::join_all;
 use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
 use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand, messages};
-use orders_db::DatabaseError;
+use orders_db::{DatabaseError, Wakeup};
 use orders_http::{Answer, database_failed, required_key};
 use orders_records::{
     BatchItem, Claim, NewBatch, OrderAggregate, OrderCommand, TransitionError, TransitionRequest,
@@ -386,7 +386,10 @@ impl App {
 
 /// Does the work that staff began at any instance. Never returns.
 pub(crate) async fn run_batches(app: App, job: Job) {
-    job.every(POLL_INTERVAL, || app.work_on(Claim::Due)).await;
+    let due = "select true from order_batch_item where done_at is null and due_at <= now() order by due_at limit 1";
+    Wakeup::on_row(due, POLL_INTERVAL)
+        .run(&job, || app.work_on(Claim::Due))
+        .await;
 }
 
 /// Deletes old batches. Never returns.

@@ -1,18 +1,33 @@
 //! Limits the size of the outbox while a sink is down, by dropping the oldest events.
 
-use sqlx::PgConnection;
+use sqlx::{AssertSqlSafe, PgConnection};
 
 /// Maximum number of rows that one statement drops. The relay runs it every 2 s, so it can drop
 /// 2,500 rows per second. That is more than the orders that we expect.
 const DROP_LIMIT: i64 = 5_000;
 
-/// Returns the approximate number of rows, from the first and the last id. Failed transactions
-/// leave gaps between the ids.
+/// The approximate number of rows, from the first and the last id. Failed transactions leave gaps
+/// between the ids.
+const ROW_COUNT: &str = "select coalesce((select id from outbox order by id desc limit 1) - (select id from outbox order by id limit 1) + 1, 0)";
+
+#[derive(sqlx::FromRow)]
+pub(crate) struct Levels {
+    pub(crate) rows: i64,
+    pub(crate) parked: i64,
+    /// Events that the outbox dropped before the sink received them.
+    pub(crate) missed: i64,
+}
+
 pub(crate) async fn row_count(sql: &mut PgConnection) -> Result<i64, sqlx::Error> {
-    let rows = sqlx::query_scalar!(
-        r#"select coalesce((select id from outbox order by id desc limit 1) - (select id from outbox order by id limit 1) + 1, 0) as "rows!""#
-    );
-    rows.fetch_one(sql).await
+    sqlx::query_scalar(ROW_COUNT).fetch_one(sql).await
+}
+
+pub(crate) async fn levels(sql: &mut PgConnection, sink: &str) -> Result<Levels, sqlx::Error> {
+    let levels = sqlx::query_as(AssertSqlSafe(format!(
+        "select ({ROW_COUNT}) as rows, (select count(*) from outbox_parked where sink = $1) as parked,
+             coalesce((select missed from outbox_sink where name = $1), 0) as missed"
+    )));
+    levels.bind(sink).fetch_one(sql).await
 }
 
 /// Drops the oldest rows above `max`, and adds them to the `missed` count of each sink that has not
@@ -34,10 +49,4 @@ pub(crate) async fn drop_excess(sql: &mut PgConnection, max: i64) -> Result<u64,
         DROP_LIMIT,
     );
     Ok(u64::try_from(dropped.fetch_one(sql).await?).unwrap_or_default())
-}
-
-/// Returns how many events the outbox dropped before the sink received them.
-pub(crate) async fn missed(sql: &mut PgConnection, sink: &str) -> Result<i64, sqlx::Error> {
-    let missed = sqlx::query_scalar!("select missed from outbox_sink where name = $1", sink);
-    Ok(missed.fetch_optional(sql).await?.unwrap_or(0))
 }

@@ -9,7 +9,7 @@
 
 use std::{collections::HashSet, time::Duration};
 
-use orders_db::lasting_session;
+use orders_db::{Wakeup, lasting_session};
 use sqlx::{Connection, PgConnection, postgres::PgConnectOptions};
 use storefront_service::{
     events::Place,
@@ -90,6 +90,8 @@ pub struct Relay {
     sink: Sink,
     /// The last row that the sink refused, and the number of refusals.
     refused: (i64, u32),
+    /// Only the relay with the lock parks events, so it knows when there is nothing to replay.
+    has_parked: bool,
 }
 
 impl Relay {
@@ -104,6 +106,7 @@ impl Relay {
             url: url.to_owned(),
             sink,
             refused: (0, 0),
+            has_parked: false,
         }
     }
 
@@ -140,15 +143,16 @@ impl Relay {
             );
         }
         let mut cursor = bounded(rows::cursor(&mut sql, &self.name, &self.all_names)).await?;
-        let mut cleaned_at: Option<Instant> = None;
+        let mut wakeup = Wakeup::on_row(rows::HAS_WORK, IDLE);
+        let mut clean_up_at = Instant::now();
         loop {
             // Clean up first, because sending fails while the sink is down, and the outbox must not
             // grow without limit.
-            if cleaned_at.is_none_or(|at| at.elapsed() > CLEAN_UP_INTERVAL) {
-                cleaned_at = Some(Instant::now());
+            if clean_up_at <= Instant::now() {
+                clean_up_at = Instant::now() + CLEAN_UP_INTERVAL;
                 self.clean_up(&mut sql, cursor).await?;
             }
-            let replayed = self.replay(&mut sql).await?;
+            let replayed = self.has_parked && self.replay(&mut sql).await?;
             let waiting = bounded(rows::waiting(&mut sql, cursor, BATCH_SIZE)).await?;
             self.send(&mut sql, &waiting, &mut cursor).await?;
             if replayed || !waiting.is_empty() {
@@ -157,7 +161,8 @@ impl Relay {
             job.succeeded();
             let is_full = i64::try_from(waiting.len()) == Ok(BATCH_SIZE);
             if !is_full && !replayed {
-                job.pause(IDLE).await;
+                let pause = clean_up_at.saturating_duration_since(Instant::now());
+                job.pause_until(pause, wakeup.next()).await;
             }
         }
     }
@@ -227,7 +232,7 @@ impl Relay {
     }
 
     async fn park(
-        &self,
+        &mut self,
         sql: &mut PgConnection,
         row: &PendingEvent,
         reason: &str,
@@ -242,6 +247,7 @@ impl Relay {
             reason,
             "parked an event; see `orders outbox list` to replay or drop it"
         );
+        self.has_parked = true;
         bounded(rows::park(sql, &self.name, row, reason)).await
     }
 
@@ -273,8 +279,26 @@ impl Relay {
     /// Puts aside events that all sinks have received, drops the oldest ones if the outbox is full,
     /// and updates the metrics.
     async fn clean_up(&mut self, sql: &mut PgConnection, cursor: Place) -> Result<(), RelayError> {
-        bounded(delivered::keep(sql)).await?;
+        let mut levels = bounded(capacity::levels(sql, &self.name)).await?;
+        let mut oldest = None;
+        let mut lag_s = 0.0;
+        if levels.rows > 0 {
+            bounded(delivered::keep(sql)).await?;
+            self.drop_excess(sql).await?;
+            levels = bounded(capacity::levels(sql, &self.name)).await?;
+            oldest = bounded(oldest_transaction(sql)).await?;
+            lag_s = bounded(rows::lag_s(sql, cursor)).await?;
+        }
         bounded(delivered::forget(sql, self.max_rows)).await?;
+        self.has_parked = levels.parked > 0;
+        metrics::gauge!("orders_outbox_rows").set(levels.rows as f64);
+        metrics::gauge!("orders_outbox_rows_max").set(self.max_rows as f64);
+        self.report_delay(oldest);
+        self.report(lag_s, levels.parked, levels.missed);
+        Ok(())
+    }
+
+    async fn drop_excess(&self, sql: &mut PgConnection) -> Result<(), RelayError> {
         let dropped = bounded(capacity::drop_excess(sql, self.max_rows)).await?;
         if dropped > 0 {
             tracing::error!(
@@ -284,16 +308,6 @@ impl Relay {
             );
             metrics::counter!("orders_events_dropped_total").increment(dropped);
         }
-        metrics::gauge!("orders_outbox_rows").set(bounded(capacity::row_count(sql)).await? as f64);
-        metrics::gauge!("orders_outbox_rows_max").set(self.max_rows as f64);
-        self.report_delay(bounded(oldest_transaction(sql)).await?);
-        let lag_s = bounded(rows::lag_s(sql, cursor)).await?;
-        let missed = bounded(capacity::missed(sql, &self.name)).await?;
-        self.report(
-            lag_s,
-            bounded(rows::parked_count(sql, &self.name)).await?,
-            missed,
-        );
         Ok(())
     }
 

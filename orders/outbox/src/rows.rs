@@ -8,6 +8,13 @@ use storefront_service::events::Place;
 
 use crate::{delivered, envelope::PendingEvent};
 
+/// Returns a row if any sink lacks an event, or has one to replay.
+pub(crate) const HAS_WORK: &str = "
+    select true from (select transaction_id, row_id from outbox_sink order by transaction_id, row_id limit 1) slowest,
+        lateral (select from outbox where (outbox.transaction_id, id) > (slowest.transaction_id, slowest.row_id)
+                 order by outbox.transaction_id, id limit 1) next
+    union all select true from outbox_parked where is_replayed limit 1";
+
 /// Tries to lock a sink. PostgreSQL releases the lock when the connection closes.
 pub(crate) async fn lock(sql: &mut PgConnection, sink: &str) -> Result<bool, sqlx::Error> {
     let taken = sqlx::query_scalar!(

@@ -1,7 +1,10 @@
 //! The background jobs of this feature.
 
-use orders_db::low_priority;
+use std::time::Duration;
+
+use orders_db::{Wakeup, low_priority};
 use storefront_service::jobs::Jobs;
+use tokio::sync::Notify;
 
 use crate::{
     app::App,
@@ -11,6 +14,9 @@ use crate::{
         rewind::RewindGuard, unpaid::run as expire_unpaid,
     },
 };
+
+/// An effect of another instance, or a postponed one, begins at most this late.
+const EFFECTS_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Starts the jobs that must run before the schema is migrated.
 pub fn start_early_jobs(jobs: &mut Jobs, app: &App, database_url: &str, older_than_ms: u64) {
@@ -62,7 +68,10 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
         "effects",
         "refunds or restocks are late",
         &effects,
-        Effects::run,
+        low_priority(|effects: Effects, job| async move {
+            let wanted = effects.states.wanted.clone();
+            tokio::join!(effects.run(job), wake_effects(&wanted));
+        }),
     );
     jobs.start_beside_primary(
         "order-words",
@@ -70,4 +79,15 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
         &app.states.sql,
         low_priority(index_new_words),
     );
+}
+
+/// Never ends.
+async fn wake_effects(wanted: &Notify) {
+    let due = "select true from order_effect where done_at is null and next_attempt_at <= now()
+        order by next_attempt_at limit 1";
+    let mut wakeup = Wakeup::on_row(due, EFFECTS_INTERVAL);
+    loop {
+        wakeup.next().await;
+        wanted.notify_waiters();
+    }
 }

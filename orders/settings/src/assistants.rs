@@ -6,7 +6,7 @@ use std::{
 };
 
 use orders_api::{Assistants, StoredAssistants, messages, paths};
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{Connections, DatabaseError, Wakeup, within};
 use sqlx::{Connection, types::Json};
 use storefront_service::{
     audit::{self, VersionConflict},
@@ -124,7 +124,8 @@ impl AssistantStore {
 
     /// Keeps [`Self::last`] current. Never ends.
     pub async fn follow(self, job: Job) {
-        job.every(COPY_INTERVAL, || async { self.read().await.map(drop) })
+        Wakeup::on_change("select assistants::text from assistants", COPY_INTERVAL)
+            .run(&job, || async { self.read().await.map(drop) })
             .await;
     }
 }

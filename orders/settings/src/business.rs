@@ -9,7 +9,7 @@ use std::{
 };
 
 use orders_api::{Business, StoredBusiness, messages};
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{Connections, DatabaseError, Wakeup, within};
 use serde_json::Value;
 use sqlx::{Connection, Row, types::Json};
 use storefront_service::{
@@ -20,7 +20,7 @@ use storefront_types::FieldError;
 use texts::{clean, zone::Zone};
 
 /// A change counts everywhere after this time.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
 /// The object in the log of changes.
 const OBJECT: (&str, &str) = ("business", "shop");
@@ -172,8 +172,12 @@ impl BusinessStore {
 
     /// Keeps [`Self::known`] current. Never ends.
     pub async fn follow(self, job: Job) {
-        job.every(POLL_INTERVAL, || async { self.read().await.map(drop) })
-            .await;
+        Wakeup::on_change(
+            format!("select known::text from ({READ}) known"),
+            POLL_INTERVAL,
+        )
+        .run(&job, || async { self.read().await.map(drop) })
+        .await;
     }
 }
 

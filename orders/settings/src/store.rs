@@ -15,6 +15,13 @@ use storefront_types::{Message, Page, SellerId, Sku, enum_names};
 pub use current::CurrentSettings;
 use names::Named;
 
+const MARK: &str = "
+    select count(*) filter (where counts), coalesce(bit_xor(hashint8extended(version, 0)), 0) from (
+        select version, true as counts from setting
+        union all select version, true from order_limit
+        union all select version, false from seller_terms
+    ) as versions";
+
 /// Objects of one kind. `orders` keeps all of them in memory: 10,000 discounts take about 10 MB.
 const MAX_OBJECTS: i64 = 10_000;
 
@@ -331,13 +338,7 @@ impl SettingStore {
     /// The number of settings, and a mark that changes with each of them. Versions commit out of order,
     /// so the highest one would miss changes.
     async fn mark(&self) -> Result<(i64, i64), DatabaseError> {
-        let mark = sqlx::query_as::<_, (i64, i64)>(
-            "select count(*) filter (where counts), coalesce(bit_xor(hashint8extended(version, 0)), 0) from (
-                 select version, true as counts from setting
-                 union all select version, true from order_limit
-                 union all select version, false from seller_terms
-             ) as versions",
-        );
+        let mark = sqlx::query_as::<_, (i64, i64)>(MARK);
         within(mark.fetch_one(&self.sql)).await
     }
 

@@ -13,11 +13,11 @@ use anyhow::{Context, ensure};
 use inventory_api::{
     AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest, Stock,
 };
-use orders_db::{Connections, within};
+use orders_db::{Connections, Wakeup, within};
 use orders_pricing::{Discount, Id, coupon_sku, virtual_location};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use sqlx::types::Json;
+use sqlx::{AssertSqlSafe, types::Json};
 use storefront_service::{
     background_context,
     jobs::{Job, finish_item},
@@ -31,6 +31,12 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// Coupons of one pass.
 const BATCH_SIZE: i64 = 50;
+
+const DUE: &str = "
+    from (select id, version, value from setting where kind = 'discount' and value ? 'max_redemptions') limited
+        full join coupon_stock on discount_id = limited.id
+    where plan is not null or is_deleted
+        or (limited.id is not null and (setting_version is distinct from version or due_at <= now()))";
 
 /// The next change of a coupon's stock. Older versions of `orders` also carry it out.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -59,21 +65,19 @@ struct Coupon {
 
 /// Never ends.
 pub(crate) async fn run_coupon_stock((sql, inventory): (Connections, InventoryClient), job: Job) {
-    job.every(POLL_INTERVAL, || stock_coupons(&sql, &inventory))
+    Wakeup::on_row(format!("select true {DUE} limit 1"), POLL_INTERVAL)
+        .run(&job, || stock_coupons(&sql, &inventory))
         .await;
 }
 
 async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow::Result<()> {
     // A coupon stays due while shoppers hold too many of its uses, so changed ones come first.
-    let due = sqlx::query_as::<_, Coupon>(
+    let due = sqlx::query_as::<_, Coupon>(AssertSqlSafe(format!(
         "select coalesce(limited.id, discount_id) as id, value as discount, version, coupon_stock.xmin::text as row_version, plan,
              case when not is_deleted then units + surplus end as granted, coalesce(short, 0) as short
-         from (select id, version, value from setting where kind = 'discount' and value ? 'max_redemptions') limited
-             full join coupon_stock on discount_id = limited.id
-         where plan is not null or is_deleted
-             or (limited.id is not null and (setting_version is distinct from version or due_at <= now()))
+         {DUE}
          order by setting_version is not distinct from version, due_at limit $1",
-    );
+    )));
     for coupon in within(due.bind(BATCH_SIZE).fetch_all(sql)).await? {
         finish_item(&coupon.id, stock_coupon(sql, inventory, &coupon).await);
     }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use inventory_api::InventoryClient;
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{Connections, DatabaseError, Wakeup, within};
 use orders_records::gift_cards::Balances;
 use storefront_service::jobs::{Job, finish_item};
 
@@ -19,7 +19,11 @@ pub(crate) async fn run_gift_cards((sql, inventory): (Connections, InventoryClie
         sql: &sql,
         inventory: &inventory,
     };
-    job.every(POLL_INTERVAL, || pass(balances)).await;
+    let due = "(select true from gift_card where not is_active order by created_at limit 1)
+        union all (select true from gift_card where due_at <= now() order by due_at limit 1) limit 1";
+    Wakeup::on_row(due, POLL_INTERVAL)
+        .run(&job, || pass(balances))
+        .await;
 }
 
 async fn pass(balances: Balances<'_>) -> Result<(), DatabaseError> {

@@ -112,29 +112,23 @@ impl StockHistory {
         let stocked = places.clone().filter(|at| at.on_hand > 0);
         let stocked: BTreeSet<&str> = stocked.map(|at| at.location.as_str()).collect();
         let names: BTreeSet<&str> = places.map(|at| at.location.as_str()).collect();
-        let insert = sqlx::query(
-            "with opened as (update stock_location set is_closed = false where is_closed and name = any($2))
-             insert into stock_location (name) select * from unnest($1::text[]) on conflict do nothing",
-        );
-        let names = Vec::from_iter(names);
-        within(
-            insert
-                .bind(names)
-                .bind(Vec::from_iter(stocked))
-                .execute(&self.sql),
-        )
-        .await?;
+        let skus: Vec<_> = stocks.iter().map(|stock| stock.sku.as_str()).collect();
         let available: Vec<_> = stocks
             .iter()
             .map(|stock| stock.available().cast_signed())
             .collect();
-        let update = sqlx::query(
-            "update reorder_point set available = now.available from unnest($1::text[], $2::bigint[]) now (sku, available)
+        let write = sqlx::query(
+            "with opened as (update stock_location set is_closed = false where is_closed and name = any($2)),
+                 added as (insert into stock_location (name) select * from unnest($1::text[]) on conflict do nothing)
+             update reorder_point set available = now.available from unnest($3::text[], $4::bigint[]) now (sku, available)
              where reorder_point.sku = now.sku and reorder_point.available <> now.available",
         );
-        let skus: Vec<_> = stocks.iter().map(|stock| stock.sku.as_str()).collect();
-        within(update.bind(skus).bind(available).execute(&self.sql)).await?;
-        Ok(())
+        let write = write
+            .bind(Vec::from_iter(names))
+            .bind(Vec::from_iter(stocked))
+            .bind(skus)
+            .bind(available);
+        within(write.execute(&self.sql)).await.map(drop)
     }
 
     pub(crate) async fn closed_locations(&self) -> Result<Vec<String>, DatabaseError> {

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use orders_db::DatabaseError;
+use orders_db::{DatabaseError, Wakeup};
 use orders_records::OrderAggregate;
 use storefront_service::{
     background_context,
@@ -12,7 +12,7 @@ use storefront_types::{Currency, SellerId};
 use time::{Date, OffsetDateTime};
 
 use super::{
-    DocumentError, Documents, QUEUE_TIMEOUT, commission,
+    DocumentError, Documents, QUEUE_TIMEOUT, Titles, commission,
     numbers::{self, Due, Issued, Kind, Place},
     of_sellers, print,
     shown::Shown,
@@ -29,6 +29,7 @@ impl Documents {
         &self,
         order: &OrderAggregate,
         due: &Due,
+        titles: &Titles,
     ) -> Result<(), DatabaseError> {
         if order.state.sub_orders.is_empty() {
             return Ok(());
@@ -42,7 +43,7 @@ impl Documents {
             .iter()
             .filter_map(|sub_order| sub_order.seller.as_ref())
         {
-            if let Some(content) = self.content(order, Some(seller), due).await {
+            if let Some(content) = self.content(order, Some(seller), due, titles).await {
                 of_sellers::add(&self.sql, seller, due, &order.address, &content).await?;
             }
         }
@@ -113,12 +114,17 @@ impl Documents {
 
     /// Numbers the documents of sellers. Never ends.
     pub(crate) async fn run_for_sellers(self, job: Job) {
-        job.every(POLL_INTERVAL, || self.number_waiting()).await;
+        let due = "select true from seller_document where number is null order by seller, taxed_at limit 1";
+        Wakeup::on_row(due, POLL_INTERVAL)
+            .run(&job, || self.number_waiting())
+            .await;
     }
 
     /// Invoices the commission of sellers. Never ends.
     pub(crate) async fn run_commissions(self, job: Job) {
-        job.every(POLL_INTERVAL, || self.invoice_commissions())
+        let due = "select true from ledger_account where invoice_after <= now() order by invoice_after limit 1";
+        Wakeup::on_row(due, POLL_INTERVAL)
+            .run(&job, || self.invoice_commissions())
             .await;
     }
 

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use orders_db::Wakeup;
 use storefront_service::jobs::Job;
 
 use super::state::{Ledger, Outcome, in_time};
@@ -15,8 +16,10 @@ const UNTIL_FIRST_SALE: Duration = Duration::from_secs(3);
 impl Ledger {
     /// Never ends.
     pub(crate) async fn run_debts(self, job: Job) {
-        self.until_first_sale(&job).await;
-        job.every(POLL_INTERVAL, || self.check_debts()).await;
+        let due = "select true from debt_check limit 1";
+        Wakeup::on_row(due, POLL_INTERVAL)
+            .run(&job, || self.check_debts())
+            .await;
     }
 
     /// Pays with Stripe. Never ends.
@@ -26,12 +29,14 @@ impl Ledger {
     }
 
     async fn until_first_sale(&self, job: &Job) {
+        let mut wakeup =
+            Wakeup::on_row("select true from ledger_account limit 1", UNTIL_FIRST_SALE);
         loop {
             match self.has_bookings().await {
                 Ok(true) => return,
                 none => job.note(none),
             };
-            job.pause(UNTIL_FIRST_SALE).await;
+            wakeup.pause(job).await;
         }
     }
 

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use orders_db::within;
+use orders_db::{Wakeup, within};
 use orders_pricing::gift_card_of;
 use sqlx::Connection;
 use storefront_service::jobs::{Job, Progress, finish_item};
@@ -30,7 +30,10 @@ const CLAIM: &str = "
 
 /// Never ends.
 pub(crate) async fn run(settlement: Settlement, job: Job) {
-    job.every(POLL_INTERVAL, || pass(&settlement)).await;
+    let due = "select true from order_to_hold where try_after <= now() order by try_after limit 1";
+    Wakeup::on_row(due, POLL_INTERVAL)
+        .run(&job, || pass(&settlement))
+        .await;
 }
 
 async fn pass(settlement: &Settlement) -> anyhow::Result<Progress> {

@@ -12,7 +12,7 @@ use anyhow::{Context, bail};
 use futures_util::future::try_join_all;
 use inventory_api::{DEFAULT_DEADLINE, InventoryClient, Reservation, Watermark};
 use orders_db::{Connections, within};
-use sqlx::{Connection, Executor, PgConnection};
+use sqlx::{Connection, Executor, PgConnection, PgExecutor};
 use storefront_service::{background_context, jobs::Job};
 use time::OffsetDateTime;
 use tokio::sync::Mutex;
@@ -173,8 +173,7 @@ impl RewindGuard {
         if last.is_compared()
             && (last.has_writes && age.abs() >= POLL_INTERVAL / 2 || age >= CHECKPOINT_INTERVAL)
         {
-            let saved = async { save(&mut *self.sql.acquire().await?, &last, last.now).await };
-            let saved = within(saved).await?;
+            let saved = within(save(&self.sql, &last, last.now)).await?;
             *unreported = saved.filter(|_| last.has_writes).or(*unreported);
         }
         if let Some(at) = *unreported {
@@ -298,7 +297,7 @@ impl RewindGuard {
         let finish = async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            if save(&mut transaction, last, at).await?.is_some()
+            if save(&mut *transaction, last, at).await?.is_some()
                 && let Some(gap) = &gap
             {
                 hold(&mut transaction, gap).await?;
@@ -338,7 +337,7 @@ async fn hold(sql: &mut PgConnection, gap: &Gap) -> sqlx::Result<()> {
 /// Saves that the database was whole at a time, and returns the checkpoint. `None` if the database has
 /// changed again, or if another instance was faster.
 async fn save(
-    sql: &mut PgConnection,
+    sql: impl PgExecutor<'_>,
     last: &Checkpoint,
     at: OffsetDateTime,
 ) -> sqlx::Result<Option<OffsetDateTime>> {

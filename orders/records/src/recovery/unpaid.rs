@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use orders_api::TIME_LIMIT;
-use orders_db::DatabaseError;
+use orders_db::{DatabaseError, Wakeup};
 use storefront_service::jobs::{Job, Progress, finish_item};
 use storefront_types::OrderId;
 
@@ -20,7 +20,12 @@ const REASON: &str = "No money came in time.";
 
 /// Never ends.
 pub(crate) async fn run(states: StateStore, job: Job) {
-    job.every(POLL_INTERVAL, || pass(&states)).await;
+    let due =
+        "(select true from awaited_payment where cancel_at <= now() order by cancel_at limit 1)
+        union all select true from balance_due limit 1";
+    Wakeup::on_row(due, POLL_INTERVAL)
+        .run(&job, || pass(&states))
+        .await;
 }
 
 async fn pass(states: &StateStore) -> Result<Progress, DatabaseError> {

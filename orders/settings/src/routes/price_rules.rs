@@ -15,9 +15,12 @@ use crate::app::App;
 pub(crate) async fn price_rules(State(app): State<Arc<App>>) -> Answer {
     let settings = app.current.get().await;
     let settings = settings.ok_or_else(|| unavailable("the shop does not know its markets yet"))?;
+    let known = app.business.known();
     // A process that has just started does not know the zone yet, and pages must not change twice.
-    let business = app.business.read().await;
-    let zone = business.map_err(database_failed)?.zone;
+    let zone = match known.country.is_empty() {
+        true => app.business.read().await.map_err(database_failed)?.zone,
+        false => known.zone.clone(),
+    };
     let rules = PriceRules {
         time_zone: Some(zone.to_string()),
         sales: settings.sales(time::OffsetDateTime::now_utc()),

@@ -2,13 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use orders_db::DatabaseError;
+use orders_db::{DatabaseError, Wakeup};
 use orders_pricing::{Names, Setting, Settings};
 use redis::{AsyncCommands, aio::ConnectionManager};
 use storefront_service::jobs::{Job, skip_failed};
 use tokio::sync::watch;
 
-use super::{SettingStore, names};
+use super::{MARK, SettingStore, names};
 
 /// A changed price rule counts everywhere after this time.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -52,11 +52,14 @@ impl CurrentSettings {
 
     /// Never ends.
     pub async fn follow(mut self, job: Job) {
+        let mut wakeup = Wakeup::on_change(
+            format!("select mark::text from ({MARK}) mark"),
+            POLL_INTERVAL,
+        );
         let mut last = None;
         loop {
             let pass = async {
                 match self.store.mark().await {
-                    // Redis may have lost its data since the last change.
                     Ok(mark) if last == Some(mark) => self.restore_copy().await,
                     // A new database gets its first settings in a moment.
                     Ok((0, _)) => {}
@@ -71,10 +74,15 @@ impl CurrentSettings {
                 }
                 Ok(())
             };
-            if job.note(pass.await).is_none() && self.settings.borrow().is_none() {
+            let has_passed = job.note(pass.await).is_some();
+            if !has_passed && self.settings.borrow().is_none() {
                 self.read_copy().await;
             }
-            job.pause(POLL_INTERVAL).await;
+            if has_passed && last.is_some() {
+                wakeup.pause_with(&job, || self.restore_copy()).await;
+            } else {
+                job.pause(POLL_INTERVAL).await;
+            }
         }
     }
 
@@ -88,9 +96,11 @@ impl CurrentSettings {
         self.settings.send_replace(Some(Arc::new(named.collect())));
     }
 
-    async fn restore_copy(&mut self) {
+    /// Redis may have lost its data since the last change.
+    async fn restore_copy(&self) {
         if self
             .redis
+            .clone()
             .exists::<_, usize>(&[COPY, COPY_OF_NAMES])
             .await
             .is_ok_and(|copies| copies < 2)
@@ -100,11 +110,11 @@ impl CurrentSettings {
         }
     }
 
-    async fn keep_copy(&mut self, settings: &[Setting], names: &Names) {
+    async fn keep_copy(&self, settings: &[Setting], names: &Names) {
         let settings = serde_json::to_string(settings).unwrap_or_default();
         let names = serde_json::to_string(names).unwrap_or_default();
         let copies = [(COPY, settings), (COPY_OF_NAMES, names)];
-        let kept = self.redis.mset::<_, _, ()>(&copies).await;
+        let kept = self.redis.clone().mset::<_, _, ()>(&copies).await;
         skip_failed("the copy in Redis", kept);
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use catalog_api::Supply;
 use inventory_api::InventoryClient;
-use orders_db::DatabaseError;
+use orders_db::{DatabaseError, Wakeup};
 use orders_outbox::Units;
 use orders_records::{
     OrderAggregate, OrderCommand, Refused, StateStore, TransitionError, TransitionRequest,
@@ -42,15 +42,18 @@ enum NotProvided {
 impl Provider {
     /// Never ends.
     pub(crate) async fn run(self, job: Job) {
-        job.every(POLL_INTERVAL, || self.pass()).await;
+        let due = "select true from provision where done_at is null and due_at <= now() order by due_at limit 1";
+        Wakeup::on_row(due, POLL_INTERVAL)
+            .run(&job, || self.pass())
+            .await;
     }
 
     /// Never ends.
     pub(crate) async fn stock_keys(self, job: Job) {
-        job.every(POLL_INTERVAL, || {
-            key::receive(&self.digital.sql, &self.inventory)
-        })
-        .await;
+        let due = "select true from licence_key_receipt limit 1";
+        Wakeup::on_row(due, POLL_INTERVAL)
+            .run(&job, || key::receive(&self.digital.sql, &self.inventory))
+            .await;
     }
 
     async fn pass(&self) -> Result<(), DatabaseError> {

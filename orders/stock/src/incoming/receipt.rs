@@ -6,7 +6,7 @@ use std::time::Duration;
 use inventory_api::{
     BatchRequest, ClientError, CommandRequest, InventoryClient, OutcomeCode, ReceiveRequest,
 };
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{Connections, DatabaseError, Wakeup, within};
 use sqlx::{PgConnection, Row, postgres::PgRow};
 use storefront_service::{
     background_context,
@@ -165,6 +165,10 @@ impl Receipts {
 
     /// Finishes the receipts whose requests failed halfway. Never ends.
     pub async fn run(self, job: Job) {
-        job.every(PAUSE, || self.book_waiting()).await;
+        let due =
+            "select true from incoming_receipt where answered_at is null order by command limit 1";
+        Wakeup::on_row(due, PAUSE)
+            .run(&job, || self.book_waiting())
+            .await;
     }
 }
