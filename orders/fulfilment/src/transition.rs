@@ -43,18 +43,6 @@ pub(crate) async fn carry_out(
     done.map_err(|error| refusal(request.order, error))
 }
 
-/// The units of these lines that the shelves lack. `None` if that is unknown now.
-pub(crate) async fn uncovered_units(
-    app: &App,
-    order: OrderId,
-    lines: &[Units],
-) -> Option<Vec<UnitsAt>> {
-    let skus: Vec<_> = lines.iter().map(|line| line.sku.clone()).collect();
-    app.shelves().uncovered(order, &skus).await
-}
-
-/// The units that a partial cancellation takes first. A restock may take any, because the inventory
-/// holds them back for the shortfall. A write-off of the wrong ones would lose units that exist.
 async fn cancelled_first(
     app: &App,
     request: &TransitionRequest,
@@ -62,15 +50,34 @@ async fn cancelled_first(
     let OrderCommand::CancelUnits { lines } = request.command.plain() else {
         return Ok(Vec::new());
     };
-    if let Some(uncovered) = uncovered_units(app, request.order, lines).await {
-        return Ok(uncovered);
+    let is_write_off = request.command.is_without_restock();
+    uncovered_units(app, request.order, lines, is_write_off).await
+}
+
+/// The units that a partial cancellation takes first. If their location matters, it fails while
+/// PostgreSQL is slow to name them. During other faults a restock may take any, because the inventory
+/// holds them back for the shortfall. A write-off of the wrong ones would lose units that exist.
+pub(crate) async fn uncovered_units(
+    app: &App,
+    order: OrderId,
+    lines: &[Units],
+    is_write_off: bool,
+) -> Result<Vec<UnitsAt>, ProblemResponse> {
+    let skus: Vec<_> = lines.iter().map(|line| line.sku.clone()).collect();
+    let error = match app.shelves().try_uncovered(order, &skus).await {
+        Ok(uncovered) => return Ok(uncovered),
+        Err(error) => error,
+    };
+    tracing::warn!(%error, %order, "the uncovered units of an order are unknown");
+    let detail = match error.is_slow_database() {
+        true => messages::transition_unavailable(),
+        false if is_write_off => messages::inventory_unavailable(),
+        false => return Ok(Vec::new()),
+    };
+    match has_choice_of_location(app, order, lines).await? {
+        true => Err(unavailable(detail)),
+        false => Ok(Vec::new()),
     }
-    if request.command.is_without_restock()
-        && has_choice_of_location(app, request.order, lines).await?
-    {
-        return Err(unavailable(messages::inventory_unavailable()));
-    }
-    Ok(Vec::new())
 }
 
 /// Whether `cancelled` has a part of a line whose unshipped units are at several locations.

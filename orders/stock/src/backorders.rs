@@ -4,11 +4,17 @@
 //! goods stay where they arrived, so the orders must be committed there.
 
 use inventory_api::{Consistency, Movement, MovementKind, Stock};
-use orders_records::StateStore;
+use orders_records::{StateStore, origins};
 use storefront_service::background_context;
 use storefront_types::{CommandId, LocationId, MAX_PAGE_LIMIT, OrderId, Sku};
 
-use crate::shelf::{OPTIONAL_READ_TIMEOUT, Shelf, ShelfReader};
+use crate::{
+    shelf::{OPTIONAL_READ_TIMEOUT, Shelf, ShelfReader},
+    uncovered::Wanted,
+};
+
+/// Orders of one location that follow a receipt. Each takes a transaction within its request.
+const MAX_FOLLOWING: u16 = 20_000;
 
 fn has_backorders_elsewhere(stock: &Stock, location: &LocationId) -> bool {
     let mut levels = stock.locations.iter();
@@ -31,22 +37,18 @@ fn served(
     mut units: u32,
 ) -> Vec<(OrderId, u32)> {
     let mut orders = Vec::new();
-    for waiting in before
-        .uncovered()
-        .iter()
-        .filter(|one| one.location == *location)
-    {
+    let uncovered = before.uncovered.iter();
+    for waiting in uncovered.filter(|one| one.location == *location) {
         let had = earlier.min(waiting.units);
         let gets = units.min(waiting.units - had);
         earlier -= had;
         units -= gets;
         if gets > 0 {
-            let all = before.commitments.iter();
-            let own =
-                all.filter(|one| one.order_id == waiting.order_id && one.location == *location);
-            let committed: u32 = own.map(|one| one.units).sum();
-            orders.push((waiting.order_id, committed - had - gets));
+            orders.push((waiting.order, waiting.committed - had - gets));
         }
+    }
+    if units > 0 && orders.len() >= usize::from(MAX_FOLLOWING) {
+        tracing::warn!(units, sku = %before.stock.sku, "backorders keep their location");
     }
     orders
 }
@@ -67,7 +69,22 @@ impl ShelfReader {
         let read = Box::pin(self.read(std::slice::from_ref(sku))).await;
         let read = read
             .inspect_err(|error| tracing::warn!(%error, %sku, "backorders keep their location"));
-        read.ok()?.by_sku.remove(sku)
+        let mut shelf = read.ok()?.by_sku.remove(sku)?;
+        self.find_backorders(vec![&mut shelf], location).await;
+        Some(shelf)
+    }
+
+    /// Notes the orders that [`Self::follow_goods`] may move after units arrive at `location`.
+    pub(crate) async fn find_backorders(
+        &self,
+        mut shelves: Vec<&mut Shelf>,
+        location: &LocationId,
+    ) {
+        shelves.retain(|shelf| has_backorders_elsewhere(&shelf.stock, location));
+        let found = self.find_uncovered(shelves, Wanted::Oldest(MAX_FOLLOWING));
+        if let Err(error) = found.await {
+            tracing::warn!(%error, "backorders keep their location");
+        }
     }
 
     /// Commits the backorders that a receipt or count has served at its `location`.
@@ -112,6 +129,8 @@ impl ShelfReader {
         for level in &before.stock.locations {
             let from = &level.location;
             for (order, staying) in served(before, from, gain(earlier, from), gain(caused, from)) {
+                // The shift changes the origin, which a SKU with one location has not needed so far.
+                origins::of_order(&self.sql, &self.inventory, order).await?;
                 states.shift(order, sku, (from, location), staying).await?;
             }
         }

@@ -149,7 +149,9 @@ impl App {
     ) -> Result<(), ProblemResponse> {
         let skus: Vec<Sku> = open.iter().map(|(count, _)| count.sku.clone()).collect();
         let shelves = self.shelves().read(&skus).await;
-        let shelves = shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
+        let mut shelves = shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
+        let all = shelves.by_sku.values_mut().collect();
+        self.shelves().find_backorders(all, location).await;
         let mut commands = Vec::new();
         let mut sent = Vec::new();
         for (count, result) in open {

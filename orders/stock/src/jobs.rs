@@ -4,8 +4,8 @@ use orders_db::low_priority;
 use storefront_service::jobs::Jobs;
 
 use crate::{
-    app::App, coupons::run_coupon_stock, digital::Provider, gift_cards::run_gift_cards,
-    history::StockHistory, incoming::Receipts,
+    app::App, commitments, coupons::run_coupon_stock, digital::Provider,
+    gift_cards::run_gift_cards, history::StockHistory, incoming::Receipts,
 };
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App) {
@@ -44,6 +44,12 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
         "new licence keys are not for sale",
         &provider,
         low_priority(Provider::stock_keys),
+    );
+    jobs.start_beside_primary(
+        "commitments",
+        "the shelf of a best seller cannot be counted",
+        &app.shelves(),
+        low_priority(commitments::run),
     );
     jobs.start_beside_primary(
         "stock-history",

@@ -3,6 +3,7 @@
 
 mod app;
 mod backorders;
+mod commitments;
 mod counting;
 mod coupons;
 mod digital;
@@ -16,6 +17,7 @@ mod routes;
 mod seller_stock;
 mod shelf;
 mod shelf_history;
+mod uncovered;
 
 pub use app::App;
 pub use digital::Digital;
@@ -24,4 +26,4 @@ pub use history::replay::LostCommands;
 pub use incoming::{Deliveries, Receipts, book_again_since};
 pub use jobs::start_jobs;
 pub use routes::routes;
-pub use shelf::ShelfReader;
+pub use shelf::{ShelfError, ShelfReader};

@@ -1,8 +1,8 @@
 //! What the shelves have: the inventory's balance, and the sold units that have not left.
 //!
-//! Nothing stores the committed units. They follow from the open orders, in PostgreSQL or still in the
-//! inventory, so an upgraded or restored shop has them too. The reads below are ordered so that the
-//! result holds for the version of the stock, although orders are placed and shipped meanwhile.
+//! The committed units are those of the table `commitment`, and of the sales that are still only in the
+//! inventory. The reads below are ordered so that the result holds for the version of the stock, although
+//! orders are placed and shipped meanwhile.
 
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -10,18 +10,15 @@ use std::{
 };
 
 use futures_util::{StreamExt, TryStreamExt};
-use inventory_api::{InventoryClient, MAX_IN_ADVANCE, Reservation, ShelfStock, Stock};
-use orders_api::order_number;
-use orders_db::{Connections, within};
-use orders_outbox::UnitsAt;
+use inventory_api::{InventoryClient, Reservation, ShelfStock, Stock};
+use orders_db::{Connections, DatabaseError, within};
 use orders_records::{
     RecordError,
     origins::{self, Origin},
     places,
 };
-use serde::Serialize;
 use sqlx::types::Json;
-use storefront_service::background_context;
+use storefront_service::{background_context, database::is_transient};
 use storefront_types::{LocationId, OrderId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -32,40 +29,104 @@ pub(crate) const OPTIONAL_READ_TIMEOUT: Duration = Duration::from_secs(3);
 /// Requests to the inventory for the origins of orders, at the same time.
 const LOOK_UPS: usize = 4;
 
-/// The lines of open orders with their unshipped units, their last allocation, and their origin if that
-/// was known before `$2`. The oldest order is first.
-const OPEN_LINES: &str = "
-    select item.order_id, item.sku, item.quantity - coalesce(gone.units, 0) as left_units, allocation.lines as allocated, origin.lines as origin
-    from shop_order join order_item item on item.order_id = shop_order.id
-    left join order_origin origin on origin.order_id = shop_order.id and origin.known_at < $2
-    left join lateral (
-        select change -> 'lines' as lines from order_transition
-        where order_id = shop_order.id and shop_order.version > 1 and change ->> 'kind' = 'allocated' order by version desc limit 1
-    ) allocation on true
-    left join lateral (
-        select sum((line ->> 'quantity')::bigint)::bigint as units from order_transition, jsonb_array_elements(change -> 'lines') line
-        where order_id = shop_order.id and shop_order.version > 1 and line ->> 'sku' = item.sku
-            and change ->> 'kind' in ('shipped', 'handed_over', 'provided', 'cancelled_in_part')
-    ) gone on true
-    where shop_order.status in ('placed', 'paid', 'allocated', 'partly_shipped') and item.sku = any($1) and item.position > 0
-    order by shop_order.placed_at, shop_order.id";
+/// The location of a row in `commitment` whose order has no origin yet.
+const NO_ORIGIN: &str = "?";
+
+/// Lines of a SKU without an origin that are left to reads. More of them are the work of a job, or need
+/// none because the SKU has one location.
+pub(crate) const FEW_WITHOUT_ORIGIN: i64 = 1_000;
+
+/// With more such lines at several locations, a read waits for the job. It could not look them up in time.
+const MAX_WITHOUT_ORIGIN: i64 = 20_000;
+
+/// Orders that a read adds to `commitment` while the backfill runs.
+const MAX_ADDED: i32 = 2_000;
+
+/// Adds the open orders of some SKUs that the backfill has not reached, and returns their number.
+const ADD_MISSING: &str = "
+    select cardinality(orders) from (
+        select array(
+            select id from shop_order join order_item item on item.order_id = id
+            where status = any(open_statuses()) and item.sku = any($1) and position > 0
+                and not exists (select from commitment where order_id = id)
+            limit $2::integer) as orders
+        offset 0) missing, refresh_commitments(orders)";
+
+/// The units of each SKU and location, without the orders `$4`. Lists the lines that were recorded since
+/// `$3`, and those without an origin unless the SKU has more than `$2`.
+const SUMS: &str = "
+    select asked.sku, here.* from unnest($1::text[], $2::bigint[]) as asked (sku, most),
+        lateral (
+            select not exists (select from commitment where sku = asked.sku and location = '?' and units > 0 offset most) as are_few
+            offset 0) without_origin,
+        lateral (
+            select location, sum(units)::bigint as units,
+                jsonb_agg(jsonb_build_array(order_id, units, recorded_at >= $3) order by placed_at, order_id)
+                    filter (where recorded_at >= $3 or are_few and location = '?') as listed
+            from commitment where sku = asked.sku and units > 0 and order_id not in (select unnest($4::uuid[]))
+            group by location) here";
 
 #[derive(sqlx::FromRow)]
-struct OpenLine {
-    order_id: Uuid,
+struct Sum {
     sku: String,
-    left_units: i64,
-    allocated: Option<Json<Vec<UnitsAt>>>,
-    origin: Option<Json<Vec<UnitsAt>>>,
+    location: String,
+    units: i64,
+    /// The order, its units, and whether it may be newer than the stock.
+    listed: Option<Json<Vec<(OrderId, u32, bool)>>>,
 }
 
-/// Sold units that have not left a location.
-#[derive(Clone, Debug, Serialize)]
+impl Sum {
+    fn listed(&self) -> &[(OrderId, u32, bool)] {
+        self.listed.as_ref().map_or(&[], |Json(lines)| lines)
+    }
+}
+
+/// Why the shelves are unknown now.
+#[derive(Debug, thiserror::Error)]
+pub enum ShelfError {
+    #[error(transparent)]
+    Store(#[from] RecordError),
+    #[error("the stock was not read in time")]
+    SlowInventory,
+    #[error("the committed units were not read in time")]
+    SlowDatabase,
+    #[error("the job `commitments` has not reached all open orders yet")]
+    Behind,
+}
+
+impl From<DatabaseError> for ShelfError {
+    fn from(error: DatabaseError) -> Self {
+        Self::Store(error.into())
+    }
+}
+
+impl ShelfError {
+    /// Whether PostgreSQL only needs more time.
+    pub fn is_slow_database(&self) -> bool {
+        match self {
+            Self::Store(RecordError::Inventory(_)) | Self::SlowInventory => false,
+            Self::Store(RecordError::Database(DatabaseError::Sql(error))) => is_transient(error),
+            Self::Store(RecordError::Database(_)) | Self::SlowDatabase | Self::Behind => true,
+        }
+    }
+}
+
+/// Units of an order that have not left a location.
+#[derive(Clone, Debug)]
 pub(crate) struct Commitment {
-    pub(crate) order_id: OrderId,
-    order_number: String,
+    pub(crate) order: OrderId,
     pub(crate) location: LocationId,
     pub(crate) units: u32,
+}
+
+/// Units of an order that a shelf lacks.
+#[derive(Clone, Debug)]
+pub(crate) struct Uncovered {
+    pub(crate) order: OrderId,
+    pub(crate) location: LocationId,
+    pub(crate) units: u32,
+    /// All that the order has at this location.
+    pub(crate) committed: u32,
 }
 
 /// One SKU at all of its locations.
@@ -73,19 +134,20 @@ pub(crate) struct Commitment {
 pub(crate) struct Shelf {
     pub(crate) stock: Stock,
     shortfall: BTreeMap<LocationId, u64>,
-    /// The oldest order first.
-    pub(crate) commitments: Vec<Commitment>,
+    committed: BTreeMap<LocationId, u64>,
+    /// The sales that PostgreSQL did not have at [`Self::read_at`], the oldest first.
+    pub(crate) newest: Vec<Commitment>,
+    /// PostgreSQL's time before the stock was read.
+    pub(crate) read_at: OffsetDateTime,
+    /// Empty until [`ShelfReader::find_uncovered`] fills it, the oldest order first.
+    pub(crate) uncovered: Vec<Uncovered>,
     /// `false` while a restock is on its way, or while very many orders wait for PostgreSQL.
     pub(crate) is_settled: bool,
 }
 
 impl Shelf {
     pub(crate) fn committed(&self, location: &LocationId) -> u64 {
-        let here = self
-            .commitments
-            .iter()
-            .filter(|one| one.location == *location);
-        here.map(|one| u64::from(one.units)).sum()
+        self.committed.get(location).copied().unwrap_or_default()
     }
 
     pub(crate) fn shortfall(&self, location: &LocationId) -> u64 {
@@ -110,47 +172,73 @@ impl Shelf {
         !has_units && self.committed(location) == 0
     }
 
-    /// The sold units that the shelves lack. Older orders get their units first.
-    pub(crate) fn uncovered(&self) -> Vec<Commitment> {
-        let mut left: HashMap<&LocationId, i64> = HashMap::new();
-        let lacking = self.commitments.iter().filter_map(|one| {
-            let left = left
-                .entry(&one.location)
-                .or_insert_with(|| self.units(&one.location).max(0));
-            let covered = (*left).min(one.units.into());
-            *left -= covered;
-            let units = one.units - u32::try_from(covered).ok()?;
-            (units > 0).then(|| Commitment {
-                units,
-                ..one.clone()
-            })
-        });
-        lacking.collect()
+    /// The units by which the shelf falls short of its committed ones, however many those are.
+    pub(crate) fn lack(&self, location: &LocationId) -> u64 {
+        let lack = self.committed(location).cast_signed() - self.units(location);
+        lack.max(0).cast_unsigned()
+    }
+
+    /// Has the units whose location nobody knows.
+    pub(crate) fn first_location(&self) -> Option<&LocationId> {
+        self.stock.locations.first().map(|at| &at.location)
+    }
+
+    pub(crate) fn has_several_locations(&self) -> bool {
+        self.stock.locations.len() > 1
+    }
+
+    fn add_sum(&mut self, sum: &Sum, origins: &HashMap<OrderId, Origin>) -> Result<(), ShelfError> {
+        let has_origin = sum.location != NO_ORIGIN;
+        let location = sum.location.parse().ok();
+        let location = location.or_else(|| self.first_location().cloned());
+        let unknown = Origin::default();
+        let mut others = sum.units.cast_unsigned();
+        for &(order, units, is_new) in sum.listed() {
+            others -= u64::from(units);
+            let known = location.as_ref().filter(|_| has_origin);
+            let origin = origins.get(&order).unwrap_or(&unknown);
+            let added = self.add_line(order, origin, known, units);
+            self.newest.extend(added.into_iter().filter(|_| is_new));
+        }
+        if others > 0 && !has_origin && self.has_several_locations() {
+            return Err(ShelfError::Behind);
+        }
+        if let Some(location) = location {
+            *self.committed.entry(location).or_default() += others;
+        }
+        Ok(())
     }
 
     /// Ignores a sale after the version of the stock.
-    fn commit(&mut self, order_id: OrderId, origin: &Origin, allocated: &[UnitsAt], left: u32) {
+    fn add_line(
+        &mut self,
+        order: OrderId,
+        origin: &Origin,
+        known: Option<&LocationId>,
+        units: u32,
+    ) -> Vec<Commitment> {
         let sku = &self.stock.sku;
-        if origin
-            .versions
-            .get(sku)
-            .is_some_and(|sold| *sold > self.stock.version)
-        {
-            return;
+        let sold = origin.versions.get(sku);
+        if sold.is_some_and(|sold| *sold > self.stock.version) {
+            return Vec::new();
         }
-        let mut known = places::of_sku(allocated, sku);
-        if known.is_empty() {
-            known = places::of_sku(&origin.lines, sku);
-        }
-        let first = self.stock.locations.first().map(|at| &at.location);
-        let here = places::remaining(&known, left, first).into_iter();
-        self.commitments
-            .extend(here.map(|(location, units)| Commitment {
-                order_id,
-                order_number: order_number(order_id),
+        let places = match known {
+            Some(location) => vec![(location.clone(), units)],
+            None => places::remaining(
+                &places::of_sku(&origin.lines, sku),
+                units,
+                self.first_location(),
+            ),
+        };
+        let add = |(location, units): places::Allocation| {
+            *self.committed.entry(location.clone()).or_default() += u64::from(units);
+            Commitment {
+                order,
                 location,
                 units,
-            }));
+            }
+        };
+        places.into_iter().map(add).collect()
     }
 }
 
@@ -160,63 +248,49 @@ pub(crate) struct Shelves {
     pub(crate) can_correct: bool,
 }
 
+impl Shelves {
+    fn named(&mut self, sku: &str) -> Option<&mut Shelf> {
+        self.by_sku.get_mut(&Sku::parse(sku).ok()?)
+    }
+}
+
+/// What the inventory knows of the shelves.
+pub(crate) struct Balances {
+    /// Without committed units.
+    pub(crate) shelves: Shelves,
+    unacknowledged: Vec<Reservation>,
+    read_at: OffsetDateTime,
+    is_backfilled: bool,
+}
+
+#[derive(Clone)]
 pub struct ShelfReader {
     pub sql: Connections,
     pub inventory: InventoryClient,
 }
 
 impl ShelfReader {
-    /// The units of an order that the shelves lack. `None` if that is unknown now.
-    pub async fn uncovered(&self, order: OrderId, skus: &[Sku]) -> Option<Vec<UnitsAt>> {
-        self.uncovered_if(order, skus, |_| true).await
-    }
-
-    /// Like [`Self::uncovered`], without untracked inventory, whose units nobody ever receives.
-    pub async fn awaited(&self, order: OrderId, skus: &[Sku]) -> Option<Vec<UnitsAt>> {
-        let has_limit = |stock: &Stock| {
-            stock
-                .in_advance
-                .is_none_or(|limit| limit.units < MAX_IN_ADVANCE)
-        };
-        self.uncovered_if(order, skus, has_limit).await
-    }
-
-    async fn uncovered_if(
-        &self,
-        order: OrderId,
-        skus: &[Sku],
-        counts: fn(&Stock) -> bool,
-    ) -> Option<Vec<UnitsAt>> {
-        let mut units = Vec::new();
-        if skus.is_empty() {
-            return Some(units);
-        }
-        let read = tokio::time::timeout(OPTIONAL_READ_TIMEOUT, Box::pin(self.read(skus))).await;
-        for (sku, shelf) in read.ok()?.ok()?.by_sku {
-            let own = shelf
-                .uncovered()
-                .into_iter()
-                .filter(|one| one.order_id == order && counts(&shelf.stock));
-            units.extend(own.map(|one| UnitsAt {
-                sku: sku.clone(),
-                quantity: one.units,
-                location: one.location,
-            }));
-        }
-        Some(units)
-    }
-
     /// Reads up to [`inventory_api::MAX_SHELVES`] SKUs. A restock that ends during the call changes the
     /// version of its SKU afterwards, so the inventory refuses a count that relies on the result.
-    pub(crate) async fn read(&self, skus: &[Sku]) -> Result<Shelves, RecordError> {
-        let began = sqlx::query_scalar::<_, OffsetDateTime>("select clock_timestamp()");
-        let began = within(began.fetch_one(&self.sql)).await?;
+    pub(crate) async fn read(&self, skus: &[Sku]) -> Result<Shelves, ShelfError> {
+        let balances = self.balances(skus).await?;
+        self.add_commitments(balances).await
+    }
+
+    pub(crate) async fn balances(&self, skus: &[Sku]) -> Result<Balances, RecordError> {
+        let now = sqlx::query_as::<_, (OffsetDateTime, bool)>(
+            "select clock_timestamp(), not exists (select from commitment_backfill)",
+        );
+        let (read_at, is_backfilled) = within(now.fetch_one(&self.sql)).await?;
         let read = self.inventory.shelves(&background_context(), skus).await?;
         let shelf = |ShelfStock { stock, shortfall }| {
             let shelf = Shelf {
                 stock,
                 shortfall,
-                commitments: Vec::new(),
+                committed: BTreeMap::new(),
+                newest: Vec::new(),
+                read_at,
+                uncovered: Vec::new(),
                 is_settled: read.unacknowledged.is_some(),
             };
             (shelf.stock.sku.clone(), shelf)
@@ -225,60 +299,74 @@ impl ShelfReader {
             stock: Stock::none(sku.clone()),
             shortfall: BTreeMap::new(),
         });
-        let mut by_sku: HashMap<Sku, Shelf> = unknown.chain(read.items).map(shelf).collect();
-        let unrecorded = self
-            .unrecorded(read.unacknowledged.unwrap_or_default())
-            .await?;
-        let names: Vec<&str> = skus.iter().map(Sku::as_str).collect();
+        Ok(Balances {
+            shelves: Shelves {
+                by_sku: unknown.chain(read.items).map(shelf).collect(),
+                can_correct: read.can_correct,
+            },
+            unacknowledged: read.unacknowledged.unwrap_or_default(),
+            read_at,
+            is_backfilled,
+        })
+    }
+
+    pub(crate) async fn add_commitments(&self, balances: Balances) -> Result<Shelves, ShelfError> {
+        let Balances {
+            mut shelves,
+            unacknowledged,
+            read_at,
+            is_backfilled,
+        } = balances;
+        let unrecorded = self.unrecorded(unacknowledged).await?;
+        let most_listed = |shelf: &Shelf| match shelf.has_several_locations() {
+            true => MAX_WITHOUT_ORIGIN,
+            false => FEW_WITHOUT_ORIGIN,
+        };
+        let asked = shelves.by_sku.iter();
+        let asked = asked.map(|(sku, shelf)| (sku.as_str(), most_listed(shelf)));
+        let (names, most_listed): (Vec<&str>, Vec<i64>) = asked.unzip();
+        if !is_backfilled {
+            let add = sqlx::query_scalar::<_, i32>(ADD_MISSING).persistent(false);
+            if within(add.bind(&names).bind(MAX_ADDED).fetch_one(&self.sql)).await? == MAX_ADDED {
+                return Err(ShelfError::Behind);
+            }
+        }
+        let left_out: Vec<Uuid> = unrecorded.iter().map(|sale| sale.id.uuid()).collect();
         // A move changes the stock before its order, and a cancellation afterwards.
         let mut restocking = self.restocking(&names).await?;
-        let open = sqlx::query_as::<_, OpenLine>(OPEN_LINES).persistent(false);
-        let open = within(open.bind(&names).bind(began).fetch_all(&self.sql)).await?;
+        let sums = sqlx::query_as::<_, Sum>(SUMS).persistent(false);
+        let sums = sums
+            .bind(&names)
+            .bind(most_listed)
+            .bind(read_at)
+            .bind(left_out);
+        let sums = within(sums.fetch_all(&self.sql)).await?;
         restocking.extend(self.restocking(&names).await?);
         for sku in restocking {
-            if let Some(shelf) = Sku::parse(&sku).ok().and_then(|sku| by_sku.get_mut(&sku)) {
+            if let Some(shelf) = shelves.named(&sku) {
                 shelf.is_settled = false;
             }
         }
-        let recent = self.recent_origins(&open).await?;
-        let recorded: HashSet<Uuid> = open.iter().map(|line| line.order_id).collect();
-        for line in open {
-            let Some(shelf) = Sku::parse(&line.sku)
-                .ok()
-                .and_then(|sku| by_sku.get_mut(&sku))
-            else {
-                continue;
-            };
-            let order = OrderId::new(line.order_id);
-            let known = Origin {
-                lines: line.origin.map(|Json(lines)| lines).unwrap_or_default(),
-                ..Origin::default()
-            };
-            let allocated = line.allocated.map(|Json(lines)| lines).unwrap_or_default();
-            let left = u32::try_from(line.left_units).unwrap_or_default();
-            shelf.commit(
-                order,
-                recent.get(&order).unwrap_or(&known),
-                &allocated,
-                left,
-            );
+        let listed = sums.iter().flat_map(Sum::listed);
+        let origins = self
+            .look_up(listed.map(|(order, ..)| *order).collect())
+            .await?;
+        for sum in &sums {
+            if let Some(shelf) = shelves.named(&sum.sku) {
+                shelf.add_sum(sum, &origins)?;
+            }
         }
-        for sale in unrecorded
-            .iter()
-            .filter(|sale| !recorded.contains(&sale.id.uuid()))
-        {
+        for sale in &unrecorded {
             let origin = Origin::of(sale);
             for line in &sale.lines {
-                if let Some(shelf) = by_sku.get_mut(&line.sku) {
+                if let Some(shelf) = shelves.by_sku.get_mut(&line.sku) {
                     let units = u32::try_from(line.quantity).unwrap_or(u32::MAX);
-                    shelf.commit(OrderId::new(sale.id.uuid()), &origin, &[], units);
+                    let added = shelf.add_line(OrderId::new(sale.id.uuid()), &origin, None, units);
+                    shelf.newest.extend(added);
                 }
             }
         }
-        Ok(Shelves {
-            by_sku,
-            can_correct: read.can_correct,
-        })
+        Ok(shelves)
     }
 
     /// The SKUs with an unfinished restock, write-off or move.
@@ -306,13 +394,12 @@ impl ShelfReader {
         Ok(sales)
     }
 
-    /// The origins that PostgreSQL did not have before the stock was read. Those orders may be newer.
-    async fn recent_origins(
+    /// Also saves the origins, which gives the rows in `commitment` their locations.
+    pub(crate) async fn look_up(
         &self,
-        open: &[OpenLine],
+        mut orders: Vec<OrderId>,
     ) -> Result<HashMap<OrderId, Origin>, RecordError> {
-        let unknown = open.iter().filter(|line| line.origin.is_none());
-        let mut orders: Vec<OrderId> = unknown.map(|line| OrderId::new(line.order_id)).collect();
+        orders.sort_unstable_by_key(|order| order.uuid());
         orders.dedup();
         let chunks = orders.chunks(origins::MAX_ORDERS);
         let look_ups: Vec<_> = chunks

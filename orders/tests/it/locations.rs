@@ -372,12 +372,12 @@ async fn only_a_write_off_from_several_locations_needs_the_shelf() {
         let body = json!({"lines": [{"sku": "LAMP", "quantity": lamps}], "restock": restock});
         act(&shop.staff, &order, "cancel", body).new_key()
     };
-    let break_shelf = "alter table order_origin rename known_at to renamed";
+    let break_shelf = "alter table commitment_backfill rename to renamed";
     shop.running.execute(break_shelf).await;
     cancel(1, false).await.expect(503).json();
     cancel(3, true).await.expect(200);
     cancel(1, false).await.expect(200);
-    let repair = "alter table order_origin rename renamed to known_at";
+    let repair = "alter table renamed rename to commitment_backfill";
     shop.running.execute(repair).await;
     at_rest(&shop.staff, &order).await;
     assert_eq!(shop.lamps("shelf").await, [3, 2]);

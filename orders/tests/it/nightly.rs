@@ -3,5 +3,6 @@
 // The feature takes a minute longer to build.
 #[cfg(feature = "kafka")]
 mod kafka;
+mod open_lines;
 mod pgbouncer;
 mod sentinel;

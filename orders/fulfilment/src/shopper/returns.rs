@@ -151,8 +151,7 @@ pub(crate) async fn withdraw(
             .into());
     }
     app.ship_what_waits(order.id).await;
-    let uncovered = uncovered_units(&app, order.id, &statement.lines).await;
-    let uncovered = uncovered.unwrap_or_default();
+    let uncovered = uncovered_units(&app, order.id, &statement.lines, false).await?;
     let done = app
         .states
         .withdraw_uncovered(order.id, &statement, key.as_deref(), &uncovered)

@@ -7,6 +7,7 @@ use catalog_api::Supply;
 use futures_util::future::try_join_all;
 use http::StatusCode;
 use inventory_api::{Consistency, Stock, StockAt};
+use orders_api::order_number;
 use orders_http::{Answer, calling_seller, database_failed, inventory_refused};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
@@ -24,6 +25,7 @@ use crate::{
     app::App,
     history::{StockMovement, is_listed},
     shelf::Shelf,
+    uncovered::Wanted,
 };
 
 /// SKUs that a request can name.
@@ -36,7 +38,7 @@ const MAX_FOLLOWED: i64 = 24;
 const SHELVES_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Uncovered orders of one SKU in a response.
-const MAX_UNCOVERED: usize = 100;
+const MAX_UNCOVERED: u16 = 100;
 
 /// Each of the `locations` has `shelf`, `committed` and `shortfall`, unless a store does not answer.
 #[derive(Debug, Serialize, ToSchema)]
@@ -172,9 +174,12 @@ fn shown(shelf: &Shelf, closed: &[String]) -> Value {
         .filter(|at| !is_closed(at))
         .map(level)
         .collect();
-    item["uncovered"] = json!(Vec::from_iter(
-        shelf.uncovered().into_iter().take(MAX_UNCOVERED)
-    ));
+    let uncovered = shelf.uncovered.iter().take(MAX_UNCOVERED.into());
+    item["uncovered"] = uncovered
+        .map(|one| {
+            json!({"order_id": one.order, "order_number": order_number(one.order), "location": one.location, "units": one.units})
+        })
+        .collect();
     item
 }
 
@@ -260,10 +265,13 @@ impl App {
         }
         let skus: Vec<Sku> = stocks.iter().map(|stock| stock.sku.clone()).collect();
         let read = async {
-            anyhow::Ok((
-                self.shelves().read(&skus).await?,
-                self.stock.closed_locations().await?,
-            ))
+            let reader = self.shelves();
+            let mut shelves = reader.read(&skus).await?;
+            let all = shelves.by_sku.values_mut().collect();
+            reader
+                .find_uncovered(all, Wanted::Oldest(MAX_UNCOVERED))
+                .await?;
+            anyhow::Ok((shelves, self.stock.closed_locations().await?))
         };
         match tokio::time::timeout(SHELVES_TIMEOUT, read).await {
             Ok(Ok((shelves, closed))) => skus

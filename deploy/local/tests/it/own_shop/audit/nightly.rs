@@ -49,6 +49,10 @@ const UNCHECKED: &[(&str, &str)] = &[
         "stock_movement order_origin.known_at order_origin:delete",
     ),
     (
+        "triggers compute it from orders that the audit checks, and the model of shelves checks its sums",
+        "commitment commitment_backfill",
+    ),
+    (
         "it moves neither money nor units",
         "_sqlx_migrations accepted_finding audit_entry cart cart_failover guest_link link_guess opened_download order_browser \
          payment_event postcode_guess visits_of_quarter",
