@@ -1,6 +1,6 @@
 //! Hands each webhook of the payment provider to its feature: payments, or payouts.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     body::Bytes,
@@ -12,10 +12,15 @@ use orders_checkout::PaymentRecovery;
 use orders_finance::Ledger;
 use orders_http::{Routes, unavailable};
 use orders_payments::{EventError, Subject};
+use orders_records::{PaymentStore, Recorded};
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 use utoipa_axum::{router::OpenApiRouter, routes};
+
+/// An event can overtake the checkout that caused it. That one gets this long to record its order,
+/// before the event finishes the checkout a second time. The hold may be about to end, so it is short.
+const CHECKOUT_GRACE: Duration = Duration::from_millis(250);
 
 pub(crate) struct App {
     pub(crate) payments: PaymentRecovery,
@@ -41,6 +46,29 @@ fn refused(error: EventError) -> ProblemResponse {
         EventError::Malformed => ProblemType::InvalidRequest,
     };
     Problem::new(kind).detail(error.to_string()).into()
+}
+
+/// Most events tell of the payment of an order that its checkout records by itself.
+async fn changes_nothing(store: &PaymentStore, subject: &Subject) -> bool {
+    let Subject::Payment {
+        order,
+        reference,
+        has_ended: false,
+    } = subject
+    else {
+        return false;
+    };
+    let mut recorded = store.order(*order, reference.as_deref()).await;
+    if matches!(recorded, Ok(None)) {
+        tokio::time::sleep(CHECKOUT_GRACE).await;
+        recorded = store.order(*order, reference.as_deref()).await;
+    }
+    matches!(recorded, Ok(Some(Recorded::Stands | Recorded::Cancelled)))
+}
+
+fn accepted(outcome: &'static str) -> Response {
+    metrics::counter!("orders_payment_webhooks_total", "outcome" => outcome).increment(1);
+    StatusCode::OK.into_response()
 }
 
 /// `false`: the provider must send the event again.
@@ -72,27 +100,24 @@ pub(crate) async fn webhook(
     let provider = settlement.payments.name();
     let store = &settlement.store;
     let again = || unavailable("this event cannot be taken now; send it again");
+    let subject = match event.subject {
+        Some(subject) if !changes_nothing(store, &subject).await => subject,
+        _ => return Ok(accepted("taken")),
+    };
     match store.take_event(provider, &event.id, now).await {
         Ok(true) => {}
-        Ok(false) => {
-            metrics::counter!("orders_payment_webhooks_total", "outcome" => "repeated")
-                .increment(1);
-            return Ok(StatusCode::OK.into_response());
-        }
+        Ok(false) => return Ok(accepted("repeated")),
         // A paid order needs only the provider and the inventory, and is safe to finish twice.
-        Err(_) if matches!(event.subject, Some(Subject::Payment { .. })) => {}
+        Err(_) if matches!(subject, Subject::Payment { .. }) => {}
         Err(error) => {
             tracing::info!(%error, "a webhook cannot be taken");
             return Err(again());
         }
     }
-    if let Some(subject) = event.subject
-        && !handle_event(&app, subject).await
-    {
+    if !handle_event(&app, subject).await {
         // The provider sends the event again, and the shop must not ignore it then.
         let _ = store.give_event_back(provider, &event.id).await;
         return Err(again());
     }
-    metrics::counter!("orders_payment_webhooks_total", "outcome" => "taken").increment(1);
-    Ok(StatusCode::OK.into_response())
+    Ok(accepted("taken"))
 }

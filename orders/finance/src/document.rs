@@ -15,22 +15,26 @@ mod particulars;
 mod print;
 mod shown;
 mod sub_orders;
+mod titles;
 mod words;
 
-use std::time::{Duration, Instant};
+use std::{
+    collections::{HashMap, HashSet},
+    time::{Duration, Instant},
+};
 
-use catalog_api::{CatalogClient, CurrentBrand, Good, GoodsRequest};
+use catalog_api::{CatalogClient, CurrentBrand};
 use futures_util::{StreamExt, stream};
 use orders_api::messages;
-use orders_db::{Connections, DatabaseError};
+use orders_db::{Connections, DatabaseError, Wakeup};
 use orders_records::{OrderAggregate, StateStore, provision};
 use orders_settings::{BusinessStore, CurrentSettings};
 use paper::{Paper, PaperError};
 use storefront_service::{
     background_context,
-    jobs::{Job, Progress, finish_item, skip_failed},
+    jobs::{Job, Progress, finish_item, note_work, skip_failed},
 };
-use storefront_types::SellerId;
+use storefront_types::{OrderId, SellerId};
 use time::OffsetDateTime;
 
 use content::{Issuer, OnBehalf, Timing};
@@ -41,6 +45,7 @@ use shown::Shown;
 pub(crate) use content::{Content, Seller, Taxed};
 pub(crate) use logos::Logos;
 pub(crate) use numbers::{Issued, Kind, Place};
+pub use titles::{Titles, full_title};
 
 /// Pause between two looks at the queue.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -48,11 +53,8 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Longest wait of a request for a document that is in the queue.
 const QUEUE_TIMEOUT: Duration = Duration::from_secs(3);
 
-/// Orders that are read at the same time.
+/// Documents that are prepared at the same time. Those with sellers or digital goods need statements.
 const MAX_CONCURRENCY: usize = 8;
-
-/// The catalog may have other goods under the SKUs of older orders.
-const SAME_GOODS: time::Duration = time::Duration::days(1);
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -197,7 +199,8 @@ impl Documents {
                     version,
                     taxed_at: issued.taxed_at,
                 };
-                self.content(order, None, &due)
+                let titles = self.current_titles(&[order]).await;
+                self.content(order, None, &due, &titles)
                     .await
                     .ok_or(DocumentError::NotFound)?
             }
@@ -238,26 +241,50 @@ impl Documents {
 
     /// Numbers the documents in the queue. Never ends.
     pub async fn run(self, job: Job) {
-        job.every(POLL_INTERVAL, || self.pass()).await;
+        let due = "select true from document_due where try_after <= now() order by only_content, taxed_at limit 1";
+        Wakeup::on_row(due, POLL_INTERVAL)
+            .run(&job, || self.pass())
+            .await;
     }
 
+    /// Pauses after a batch that was not full, because small batches cost as many statements as
+    /// large ones.
     async fn pass(&self) -> Result<Progress, DatabaseError> {
-        let old = numbers::number_old(&self.sql, &self.seller().await.in_lines()).await;
-        // After a failure, `issue_next` numbers them, but more slowly.
-        let old = skip_failed("old invoices", old).unwrap_or(0);
-        Ok(Progress::more_if(old > 0 || self.issue_next().await? > 0))
+        let due = numbers::next(&self.sql).await?;
+        if due.first().is_some_and(Due::is_old) {
+            let old = numbers::number_old(&self.sql, &self.seller().await.in_lines()).await;
+            // After a failure, `issue_all` numbers them, but more slowly.
+            if skip_failed("old invoices", old).unwrap_or(0) > 0 {
+                return Ok(Progress::More);
+            }
+        }
+        let count = self.issue_all(due).await?;
+        if count > 0 {
+            note_work();
+        }
+        Ok(Progress::more_if(count == numbers::BATCH_SIZE))
     }
 
     /// Returns the number of documents that are no longer in the queue.
     async fn issue_next(&self) -> Result<usize, DatabaseError> {
-        let due = numbers::next(&self.sql).await?;
+        self.issue_all(numbers::next(&self.sql).await?).await
+    }
+
+    async fn issue_all(&self, due: Vec<Due>) -> Result<usize, DatabaseError> {
         let count = due.len();
-        if !due.is_empty() {
-            // A document never changes, and this process may not know the seller yet.
-            self.business.read().await?;
+        if due.is_empty() {
+            return Ok(0);
         }
+        // A document never changes, and this process may not know the seller yet.
+        self.business.read().await?;
+        let orders = &self.orders_of(&due).await?;
+        let aggregates: Vec<_> = orders.values().collect();
+        let titles = &self.current_titles(&aggregates).await;
         let ready: Vec<_> = stream::iter(due)
-            .map(|due| async move { self.or_postpone(due, self.prepare(due).await).await })
+            .map(|due| async move {
+                let prepared = self.prepare(due, orders.get(&due.order), titles).await;
+                self.or_postpone(due, prepared).await
+            })
             .buffered(MAX_CONCURRENCY)
             .collect()
             .await;
@@ -267,6 +294,23 @@ impl Documents {
             self.issue(&ready).await?;
         }
         Ok(count)
+    }
+
+    /// Lacks the orders that are missing or unreadable.
+    async fn orders_of(
+        &self,
+        due: &[Due],
+    ) -> Result<HashMap<OrderId, OrderAggregate>, DatabaseError> {
+        let ids: HashSet<OrderId> = due.iter().map(|due| due.order).collect();
+        let mut orders = HashMap::new();
+        for order in self.states.read_many(&Vec::from_iter(ids)).await {
+            match order {
+                Ok(order) => orders.extend(order.map(|order| (order.id, order))),
+                Err(error) if error.is_temporary() => return Err(error),
+                Err(_) => {}
+            }
+        }
+        Ok(orders)
     }
 
     /// Numbers these documents together, or alone if PostgreSQL refuses one of them. That one tries
@@ -300,9 +344,17 @@ impl Documents {
     }
 
     /// `None`: the document needs no number.
-    async fn prepare(&self, due: Due) -> Result<Option<Ready>, DatabaseError> {
-        let Some(order) = self.states.read(due.order).await? else {
-            numbers::forget(&self.sql, due).await?;
+    async fn prepare(
+        &self,
+        due: Due,
+        order: Option<&OrderAggregate>,
+        titles: &Titles,
+    ) -> Result<Option<Ready>, DatabaseError> {
+        let Some(order) = order else {
+            // An unreadable order fails here with its reason.
+            if self.states.read(due.order).await?.is_none() {
+                numbers::forget(&self.sql, due).await?;
+            }
             return Ok(None);
         };
         // Every paid order comes here, whichever version took its money.
@@ -310,14 +362,14 @@ impl Documents {
         {
             provision::want_late(&self.sql, order.id).await?;
         }
-        self.prepare_sub_orders(&order, &due).await?;
-        let Some(content) = self.content(&order, None, &due).await else {
+        self.prepare_sub_orders(order, &due, titles).await?;
+        let Some(content) = self.content(order, None, &due, titles).await else {
             numbers::forget(&self.sql, due).await?;
             return Ok(None);
         };
         Ok(Some(Ready {
             due,
-            address: order.address,
+            address: order.address.clone(),
             content,
         }))
     }
@@ -347,6 +399,7 @@ impl Documents {
         whole: &OrderAggregate,
         seller: Option<&SellerId>,
         due: &Due,
+        titles: &Titles,
     ) -> Option<Content> {
         let sub_order = match whole.state.sub_orders.is_empty() {
             true => None,
@@ -357,7 +410,7 @@ impl Documents {
         let language = self.language(order).await;
         let shop = self.seller().await;
         let issuer = Issuer {
-            titles: self.titles(order, &language).await,
+            titles: titles.of(order, &language),
             language,
             time_zone: known.zone.to_string(),
             // The document of a seller gets the name together with its number.
@@ -410,23 +463,17 @@ impl Documents {
 
     /// The titles of the lines in a language. Those of the purchase count if no catalog answers.
     pub async fn titles(&self, order: &OrderAggregate, language: &str) -> Vec<String> {
-        let mut titles = order.titles.clone();
-        if OffsetDateTime::now_utc() - order.placed_at > SAME_GOODS {
-            return titles;
+        let titles = Titles::read(&self.catalog, &[(order, language.to_owned())]).await;
+        titles.of(order, language)
+    }
+
+    /// The titles of the goods of these orders, each in its [`Self::language`].
+    pub async fn current_titles(&self, orders: &[&OrderAggregate]) -> Titles {
+        let mut in_language = Vec::new();
+        for order in orders {
+            in_language.push((*order, self.language(order).await));
         }
-        let lines = &order.priced.quote.lines;
-        let request = GoodsRequest {
-            skus: lines.iter().map(|line| line.sku.clone()).collect(),
-            language: Some(language.to_owned()),
-        };
-        let goods = self.catalog.goods(&background_context(), &request).await;
-        for good in goods.map(|goods| goods.goods).unwrap_or_default() {
-            let place = lines.iter().position(|line| line.sku == good.sku);
-            if let Some(title) = place.and_then(|at| titles.get_mut(at)) {
-                *title = full_title(good);
-            }
-        }
-        titles
+        Titles::read(&self.catalog, &in_language).await
     }
 
     /// Returns up to `limit` documents whose tax belongs to a period, after one of them.
@@ -437,14 +484,6 @@ impl Documents {
         limit: i64,
     ) -> Result<Vec<Issued>, DatabaseError> {
         numbers::of_period(&self.sql, period, after, limit).await
-    }
-}
-
-/// The title of a product with its options.
-pub fn full_title(good: Good) -> String {
-    match good.options.is_empty() {
-        true => good.title,
-        false => format!("{} \u{2013} {}", good.title, good.options.join(" / ")),
     }
 }
 

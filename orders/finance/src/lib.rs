@@ -9,7 +9,7 @@ mod routes;
 
 pub use accounting::Sales;
 pub use app::App;
-pub use document::{DocumentError, Documents, Name, full_title};
+pub use document::{DocumentError, Documents, Name, Titles, full_title};
 pub use jobs::start_jobs;
 pub use ledger::{Ledger, LedgerArgs, compare_ledger};
 pub use routes::routes;

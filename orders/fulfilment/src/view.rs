@@ -4,7 +4,7 @@ use orders_api::{
     ConsumerRules, Order, OrderDetail, ReturnRequest, ReturnState, WithdrawalRight, messages,
 };
 use orders_http::{Answer, calling_seller, database_failed, no_such_order, unavailable};
-use orders_records::{OrderAggregate, units_of};
+use orders_records::{AnnotatedOrder, OrderAggregate, units_of};
 use storefront_service::{ProblemResponse, background_context, invalid_field};
 use storefront_token::Viewer;
 use storefront_types::{OrderId, SellerId};
@@ -110,11 +110,15 @@ impl App {
 
 impl App {
     pub(crate) async fn show(&self, id: &str) -> Answer {
-        let (aggregate, detail) = self.aggregate_and_detail(id).await?;
+        let order = self.annotated(id).await?;
+        let detail = self.detail_of(&order).await;
         let Some(seller) = calling_seller() else {
             return Ok(for_staff(&detail));
         };
-        let mut sub_order = aggregate.for_seller(&seller).ok_or_else(no_such_order)?;
+        let mut sub_order = order
+            .aggregate
+            .for_seller(&seller)
+            .ok_or_else(no_such_order)?;
         // Who declines a return must know whether the shopper may withdraw.
         sub_order.order.withdrawal = detail.order.withdrawal.and_then(|mut right| {
             right
@@ -130,25 +134,27 @@ impl App {
     }
 
     pub async fn detail(&self, id: &str) -> Result<OrderDetail, ProblemResponse> {
-        Ok(self.aggregate_and_detail(id).await?.1)
+        let order = self.annotated(id).await?;
+        Ok(self.detail_of(&order).await)
     }
 
-    pub(crate) async fn aggregate_and_detail(
-        &self,
-        id: &str,
-    ) -> Result<(OrderAggregate, OrderDetail), ProblemResponse> {
+    pub(crate) async fn annotated(&self, id: &str) -> Result<AnnotatedOrder, ProblemResponse> {
         let id: OrderId = id
             .parse()
             .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
-        let found = self.states.read(id).await.map_err(database_failed)?;
-        let aggregate = found.ok_or_else(no_such_order)?;
+        let found = self.states.annotated(id).await.map_err(database_failed)?;
+        found.ok_or_else(no_such_order)
+    }
+
+    pub(crate) async fn detail_of(&self, order: &AnnotatedOrder) -> OrderDetail {
+        let aggregate = &order.aggregate;
         let mut detail = aggregate.detail();
-        detail.order.withdrawal = self.withdrawal_right(&aggregate, &detail.order).await;
+        detail.order.withdrawal = self.withdrawal_right(aggregate, &detail.order).await;
         if !aggregate.priced.has_digital_goods() || may_see_secrets() {
-            detail.order.link = self.links.link_for(aggregate.contact_version, id);
+            detail.order.link = self.links.link_for(aggregate.contact_version, aggregate.id);
         }
-        detail.order.withdrawals = self.states.withdrawals(id).await.map_err(database_failed)?;
-        detail.notes = self.states.notes(id).await.map_err(database_failed)?;
-        Ok((aggregate, detail))
+        detail.order.withdrawals.clone_from(&order.withdrawals);
+        detail.notes.clone_from(&order.notes);
+        detail
     }
 }

@@ -11,18 +11,18 @@ use orders_api::{
 use orders_outbox::Units;
 use orders_pricing::{Priced, QuoteLine};
 use serde::Deserialize;
-use sqlx::{PgConnection, Row, types::Json};
-use storefront_types::{Money, OrderId, Quantity, SellerId, ShopperId};
+use sqlx::{AssertSqlSafe, PgConnection, Row, postgres::PgRow, types::Json};
+use storefront_types::{Money, OrderId, Quantity, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
 use self::balance::PaymentRow;
 use crate::{
     accepted::AcceptedOrder,
+    by_key::ID_PARAMETER,
     command::{Change, PROVIDER_ACTOR},
     effect::EffectBody,
     gift_cards,
     link::ContactVersion,
-    provision,
     state::{LineState, OrderState},
 };
 
@@ -66,14 +66,14 @@ impl Credit {
 
 /// A row of `order_transition`.
 #[derive(Deserialize)]
-struct TransitionRow {
-    version: i32,
-    change: serde_json::Value,
-    status: String,
-    actor: String,
-    reason: Option<String>,
+pub(crate) struct TransitionRow {
+    pub(crate) version: i32,
+    pub(crate) change: serde_json::Value,
+    pub(crate) status: String,
+    pub(crate) actor: String,
+    pub(crate) reason: Option<String>,
     #[serde(with = "time::serde::rfc3339")]
-    at: OffsetDateTime,
+    pub(crate) at: OffsetDateTime,
 }
 
 /// A row of `order_effect`.
@@ -101,60 +101,106 @@ pub(crate) async fn lock(sql: &mut PgConnection, id: OrderId) -> Result<(), sqlx
     lock.fetch_one(sql).await.map(drop)
 }
 
+/// The row of the order `asked.id`, as a lateral subquery. The limit keeps it a lookup by key.
+pub(crate) const ASKED_ORDER: &str = "
+    select id, shopper_id, price, delivery_address, contact, contact_version, placed_at,
+        array(select title from order_item where order_id = asked.id and position > 0 order by position) as titles,
+        array(select to_jsonb(done) from
+            (select version, change, status, actor, reason, at from order_transition where order_id = asked.id) done
+            order by done.version) as history,
+        array(select to_jsonb(wanted) from
+            (select id, version, kind, body, attempts, last_error, done_at is not null as is_done, result
+             from order_effect where order_id = asked.id) wanted
+            order by wanted.version, wanted.id) as effects,
+        (select jsonb_build_object('state', state, 'amount', amount, 'waits_for_shipment', due_at is null,
+             'refunded_at_provider', refunded_at_provider) from payment where order_id = asked.id) as payment,
+        array(select sku from opened_download where order_id = asked.id) as opened
+    from shop_order where id = asked.id limit 1";
+
 /// `None`: PostgreSQL does not have the order.
 pub async fn read(
     sql: &mut PgConnection,
     id: OrderId,
 ) -> Result<Option<OrderAggregate>, sqlx::Error> {
-    let order = sqlx::query(
-        "select shopper_id, price, delivery_address, contact, contact_version, placed_at,
-             array(select title from order_item where order_id = $1 and position > 0 order by position) as titles,
-             array(select to_jsonb(done) from
-                 (select version, change, status, actor, reason, at from order_transition where order_id = $1) done
-                 order by done.version) as history,
-             array(select to_jsonb(wanted) from
-                 (select id, version, kind, body, attempts, last_error, done_at is not null as is_done, result
-                  from order_effect where order_id = $1) wanted
-                 order by wanted.version, wanted.id) as effects,
-             (select jsonb_build_object('state', state, 'amount', amount, 'waits_for_shipment', due_at is null,
-                  'refunded_at_provider', refunded_at_provider) from payment where order_id = $1) as payment
-         from shop_order where id = $1",
-    );
+    let order = sqlx::query(AssertSqlSafe(format!(
+        "select found.* from (select {ID_PARAMETER} as id) asked, lateral ({ASKED_ORDER}) found"
+    )));
     let Some(order) = order.bind(id.uuid()).fetch_optional(&mut *sql).await? else {
         return Ok(None);
     };
-    let Json::<Priced>(priced) = order.try_get("price")?;
-    let Json(address) = order.try_get("delivery_address")?;
-    let contact: Option<Json<Contact>> = order.try_get("contact")?;
-    let effects: Vec<Json<EffectRow>> = order.try_get("effects")?;
-    let payment: Option<Json<PaymentRow>> = order.try_get("payment")?;
-    let mut aggregate = OrderAggregate {
-        id,
-        shopper: ShopperId::new(order.try_get("shopper_id")?),
-        state: OrderState::placed(&priced),
-        priced,
-        placed_at: order.try_get("placed_at")?,
-        address,
-        contact: contact.map(|contact| contact.0),
-        contact_version: ContactVersion(order.try_get("contact_version")?),
-        titles: order.try_get("titles")?,
-        credits: Vec::new(),
-        history: Vec::new(),
-        effects: effects.into_iter().map(|effect| effect.0).collect(),
-        payment: payment.map(|payment| payment.0),
-    };
-    if aggregate.priced.has_digital_goods() {
-        let opened = provision::opened(sql, id).await?;
-        aggregate.priced.no_withdrawal.extend(opened);
-    }
-    aggregate.placed_entry();
-    aggregate.replay(order.try_get("history")?)?;
-    aggregate.count_provider();
+    let mut aggregate = OrderAggregate::decode(&order)?;
     aggregate.read_used_cards(sql).await?;
     Ok(Some(aggregate))
 }
 
+fn has_issued_cards(line: &LineState) -> bool {
+    line.supply == Supply::GiftCard && line.shipped > 0
+}
+
 impl OrderAggregate {
+    /// Decodes a row of [`ASKED_ORDER`]. It does not say which gift cards are used.
+    pub(crate) fn decode(order: &PgRow) -> Result<Self, sqlx::Error> {
+        let Json::<Priced>(priced) = order.try_get("price")?;
+        let Json(address) = order.try_get("delivery_address")?;
+        let contact: Option<Json<Contact>> = order.try_get("contact")?;
+        let history: Vec<Json<TransitionRow>> = order.try_get("history")?;
+        let effects: Vec<Json<EffectRow>> = order.try_get("effects")?;
+        let payment: Option<Json<PaymentRow>> = order.try_get("payment")?;
+        let mut aggregate = Self {
+            id: OrderId::new(order.try_get("id")?),
+            shopper: ShopperId::new(order.try_get("shopper_id")?),
+            state: OrderState::placed(&priced),
+            priced,
+            placed_at: order.try_get("placed_at")?,
+            address,
+            contact: contact.map(|contact| contact.0),
+            contact_version: ContactVersion(order.try_get("contact_version")?),
+            titles: order.try_get("titles")?,
+            credits: Vec::new(),
+            history: Vec::new(),
+            effects: effects.into_iter().map(|effect| effect.0).collect(),
+            payment: payment.map(|payment| payment.0),
+        };
+        // The shopper cannot withdraw from a download that has begun (Directive 2011/83/EU, article
+        // 16, letter m).
+        let opened: Vec<String> = order.try_get("opened")?;
+        let opened = opened.iter().filter_map(|sku| Sku::parse(sku).ok());
+        aggregate.priced.no_withdrawal.extend(opened);
+        aggregate.placed_entry();
+        aggregate.replay(history.into_iter().map(|row| row.0))?;
+        Ok(aggregate)
+    }
+
+    pub(crate) fn has_issued_cards(&self) -> bool {
+        self.state.lines.iter().any(has_issued_cards)
+    }
+
+    pub(crate) fn has_open_effects(&self) -> bool {
+        self.effects.iter().any(|effect| !effect.is_done)
+    }
+
+    /// Whether the state follows from the price, the history and the payment alone.
+    pub(crate) fn is_plain(&self) -> bool {
+        self.effects.is_empty() && !self.priced.has_digital_goods()
+    }
+
+    /// Adds a change to an order that [`Self::is_plain`]. It replays the whole history, because a
+    /// change applies to the state before the provider's money is counted.
+    pub(crate) fn append(&mut self, row: TransitionRow) -> Result<(), sqlx::Error> {
+        let earlier = self.history.split_off(1).into_iter();
+        let earlier = earlier.map(|entry| TransitionRow {
+            version: entry.version,
+            change: entry.change,
+            status: entry.status.as_str().to_owned(),
+            actor: entry.by,
+            reason: entry.reason,
+            at: entry.at,
+        });
+        self.state = OrderState::placed(&self.priced);
+        self.credits.clear();
+        self.replay(earlier.chain([row]))
+    }
+
     /// An order that nobody has changed.
     pub fn placed(id: OrderId, order: &AcceptedOrder) -> Self {
         let mut aggregate = Self {
@@ -187,8 +233,8 @@ impl OrderAggregate {
         });
     }
 
-    fn replay(&mut self, history: Vec<Json<TransitionRow>>) -> Result<(), sqlx::Error> {
-        for Json(row) in history {
+    fn replay(&mut self, history: impl Iterator<Item = TransitionRow>) -> Result<(), sqlx::Error> {
+        for row in history {
             let change: Change = serde_json::from_value(row.change.clone()).map_err(unreadable)?;
             let before = (change.refund() > 0).then(|| self.state.clone());
             self.state.apply(&change, row.at);
@@ -212,12 +258,16 @@ impl OrderAggregate {
                 at,
             });
         }
+        self.count_provider();
         Ok(())
     }
 
-    async fn read_used_cards(&mut self, sql: &mut PgConnection) -> Result<(), sqlx::Error> {
+    pub(crate) async fn read_used_cards(
+        &mut self,
+        sql: &mut PgConnection,
+    ) -> Result<(), sqlx::Error> {
         for line in &mut self.state.lines {
-            if line.supply == Supply::GiftCard && line.shipped > 0 {
+            if has_issued_cards(line) {
                 line.used = gift_cards::used(sql, self.id, &line.sku, line.shipped).await?;
             }
         }

@@ -2,39 +2,15 @@
 
 use orders_api::OrderNote;
 use orders_db::{DatabaseError, within};
-use sqlx::{Row, postgres::PgRow};
 use storefront_types::OrderId;
 
 use crate::StateStore;
 
-/// An order shows its latest notes.
-const MAX_SHOWN: i64 = 100;
-
-fn read(row: &PgRow) -> Result<OrderNote, sqlx::Error> {
-    Ok(OrderNote {
-        number: row.try_get("number")?,
-        by: row.try_get("actor")?,
-        text: row.try_get("text")?,
-        at: row.try_get("at")?,
-    })
-}
-
 impl StateStore {
     /// Returns the notes, the oldest first.
     pub async fn notes(&self, order: OrderId) -> Result<Vec<OrderNote>, DatabaseError> {
-        let notes = sqlx::query(
-            "select * from (select number, actor, text, at from order_note where order_id = $1 order by number desc limit $2) latest
-             order by number",
-        );
-        let rows = within(async {
-            notes
-                .bind(order.uuid())
-                .bind(MAX_SHOWN)
-                .fetch_all(&self.sql)
-                .await
-        })
-        .await?;
-        Ok(rows.iter().map(read).collect::<Result<_, _>>()?)
+        let found = self.annotated(order).await?;
+        Ok(found.map(|order| order.notes).unwrap_or_default())
     }
 
     /// Adds a note, once for each key. Returns `false` if PostgreSQL does not have the order.

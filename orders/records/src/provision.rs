@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use orders_db::{Connections, DatabaseError, within};
 use sqlx::PgConnection;
-use storefront_types::{OrderId, Sku};
+use storefront_types::OrderId;
 use uuid::Uuid;
 
 /// Orders of one pass.
@@ -42,18 +42,6 @@ pub(crate) async fn want_keys_back(sql: &mut PgConnection, order: OrderId) -> sq
 pub async fn want_late(sql: &Connections, order: OrderId) -> Result<(), DatabaseError> {
     let want = sqlx::query("insert into provision (order_id) values ($1) on conflict do nothing");
     within(want.bind(order.uuid()).execute(sql)).await.map(drop)
-}
-
-/// Downloads of an order that have begun. The shopper can no longer withdraw from their purchase
-/// (Directive 2011/83/EU, article 16, letter m).
-pub(crate) async fn opened(
-    sql: &mut PgConnection,
-    order: OrderId,
-) -> Result<Vec<Sku>, sqlx::Error> {
-    let opened =
-        sqlx::query_scalar::<_, String>("select sku from opened_download where order_id = $1");
-    let skus = opened.bind(order.uuid()).fetch_all(sql).await?;
-    Ok(skus.iter().filter_map(|sku| Sku::parse(sku).ok()).collect())
 }
 
 /// Claims orders whose goods are due.

@@ -7,11 +7,12 @@ use std::time::Duration;
 
 use orders_db::{Batched, Connections, Timing, bisecting};
 use orders_outbox::ORDER_PLACED;
-use sqlx::{PgConnection, PgExecutor, types::Json};
+use sqlx::{AssertSqlSafe, PgConnection, PgExecutor, types::Json};
 use storefront_types::OrderId;
 use uuid::Uuid;
 
 use crate::{
+    by_key::IDS_PARAMETER,
     columns::{Columns, NewOrder, columns},
     effect::{SECOND_SALE, undo_sale},
     provision, sub_order_store,
@@ -54,13 +55,13 @@ pub(crate) async fn record(sql: &Connections, batch: &[NewOrder]) -> Batched<()>
 /// [`insert`] writes the rest of an order over the same connection. Only the awaited payment has
 /// another one.
 pub(crate) async fn committed(sql: impl PgExecutor<'_>, ids: &[Uuid]) -> sqlx::Result<Vec<Uuid>> {
-    let committed = sqlx::query_scalar(
-        "select id from unnest($1::uuid[]) as asked (id),
+    let committed = sqlx::query_scalar(AssertSqlSafe(format!(
+        "select id from unnest({IDS_PARAMETER}) as asked (id),
              lateral (select version, price from shop_order where id = asked.id limit 1) known
          where pg_current_xact_id_if_assigned() is null
-             and (version > 1 or price #>> '{quote,pay_later}' is null
-                  or (select true from awaited_payment where order_id = asked.id))",
-    );
+             and (version > 1 or price #>> '{{quote,pay_later}}' is null
+                  or (select true from awaited_payment where order_id = asked.id))"
+    )));
     committed.bind(ids).fetch_all(sql).await
 }
 
@@ -88,7 +89,7 @@ async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::
         payments,
     } = columns(batch)?;
     // `other` looks up each id alone. For a list of ids, PostgreSQL reads all orders of the month
-    // as long as it has no statistics about them.
+    // as long as it has no statistics about them. Its subqueries keep the plan, as in `by_key`.
     let others = sqlx::query!(
         r#"with placed as (
              insert into shop_order
@@ -100,7 +101,7 @@ async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::
              on conflict do nothing
              returning id
          ), other as (
-             select distinct id, known.placed_at from unnest($1::uuid[], $8::timestamptz[]) as line (id, placed_at),
+             select distinct id, known.placed_at from unnest((select $1::uuid[]), (select $8::timestamptz[])) as line (id, placed_at),
                  lateral (select placed_at from shop_order where id = line.id limit 1) known
              where id not in (select id from placed) and known.placed_at <> line.placed_at
          ), items as (
@@ -175,8 +176,6 @@ async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::
 
 #[cfg(test)]
 mod tests {
-    use sqlx::AssertSqlSafe;
-
     use super::*;
     use crate::PaymentChoice;
     use crate::columns::tests::new_order;

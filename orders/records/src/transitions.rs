@@ -3,6 +3,13 @@
 //!
 //! Each transaction locks the order before it writes anything. PostgreSQL therefore numbers the
 //! transactions in the sequence of their changes, which the relay of the outbox needs.
+//!
+//! The capture of an ordinary order, the most frequent change, reads without the lock. Its write takes
+//! the lock, and applies only to the version that was read.
+
+#[cfg(test)]
+mod tests;
+mod write;
 
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -10,25 +17,26 @@ use catalog_api::Supply;
 use inventory_api::InventoryClient;
 use orders_api::{Contact, TIME_LIMIT, UnitsOf, Withdrawal};
 use orders_db::{Connections, DatabaseError, within};
-use orders_outbox::{OutboxRow, Units, UnitsAt};
+use orders_outbox::{Units, UnitsAt};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-use sqlx::{Connection, PgConnection, Row, types::Json};
+use sqlx::{AssertSqlSafe, PgConnection, PgExecutor, types::Json};
 use storefront_types::{LocationId, Money, OrderId, Quantity, SellerId, Sku};
 use time::OffsetDateTime;
 use tokio::sync::Notify;
 use uuid::Uuid;
 
+use self::write::Write;
 use crate::{
     aggregate::{self, OrderAggregate, lock},
     booking,
+    by_key::ID_PARAMETER,
     command::{Change, Command, PROVIDER_ACTOR, Refused, is_hold},
-    effect::{Effect, EffectBody, effects, with_stock_details},
+    effect::Effect,
     gift_card_refunds::{Claim, book_refund},
     gift_cards::Balances,
     places::{self, Allocation},
     provision,
-    publish::event_of,
     state::may_confirm_to,
     sub_order_store, unpaid,
 };
@@ -56,6 +64,14 @@ pub struct Statement {
     /// Gets the confirmation. `None` after the shopper's account was erased.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contact: Option<Contact>,
+}
+
+/// A row of `order_transition` that completes a withdrawal.
+#[derive(Deserialize)]
+pub(crate) struct WithdrawalRow {
+    statement: Statement,
+    #[serde(with = "time::serde::rfc3339")]
+    at: OffsetDateTime,
 }
 
 /// The reason why a command changed nothing.
@@ -86,7 +102,7 @@ pub enum TransitionError {
 #[derive(Clone)]
 pub struct StateStore {
     pub sql: Connections,
-    /// Wakes the recovery after a change, because there may be new effects.
+    /// Wakes the recovery after a change that leaves effects to do.
     pub wanted: Arc<Notify>,
     /// Without it, the store refunds no gift card that has a balance.
     inventory: Option<InventoryClient>,
@@ -112,8 +128,10 @@ impl StateStore {
 
     pub async fn read(&self, id: OrderId) -> Result<Option<OrderAggregate>, DatabaseError> {
         within(async {
-            let mut sql = self.sql.acquire().await?;
-            aggregate::read(&mut sql, id).await
+            let mut sql = self.sql.acquire_warm().await?;
+            let found = aggregate::read(&mut sql, id).await?;
+            self.sql.keep_warm(sql);
+            Ok(found)
         })
         .await
     }
@@ -173,8 +191,7 @@ impl StateStore {
         uncovered: &[UnitsAt],
     ) -> Decided<OrderAggregate> {
         let decided = within(async {
-            let mut sql = self.sql.acquire().await?;
-            let mut transaction = sql.begin().await?;
+            let mut transaction = self.sql.begin().await?;
             let decided = decide(&mut transaction, request, uncovered).await?;
             // A commit also releases the lock of an order that did not change.
             transaction.commit().await?;
@@ -182,8 +199,14 @@ impl StateStore {
         });
         let aggregate = decided.await??;
         orders_db::fault::after("transition");
-        self.wanted.notify_one();
+        self.wake_effects(&aggregate);
         Ok(aggregate)
+    }
+
+    fn wake_effects(&self, order: &OrderAggregate) {
+        if order.has_open_effects() {
+            self.wanted.notify_one();
+        }
     }
 
     /// Commits the units of a line at `from`, except for `staying` ones, at `to`. The inventory has
@@ -203,8 +226,7 @@ impl StateStore {
             }
         };
         within(async {
-            let mut sql = self.sql.acquire().await?;
-            let mut transaction = sql.begin().await?;
+            let mut transaction = self.sql.begin().await?;
             lock(&mut transaction, id).await?;
             let found = aggregate::read(&mut transaction, id).await?;
             if let Some(mut aggregate) = found.filter(|order| !order.state.is_cancelled) {
@@ -218,8 +240,7 @@ impl StateStore {
     /// Books what the ledger lacks of an order. Each change does this by itself.
     pub async fn book(&self, id: OrderId) -> Result<(), DatabaseError> {
         within(async {
-            let mut sql = self.sql.acquire().await?;
-            let mut transaction = sql.begin().await?;
+            let mut transaction = self.sql.begin().await?;
             lock(&mut transaction, id).await?;
             if let Some(aggregate) = aggregate::read(&mut transaction, id).await? {
                 booking::follow(&mut transaction, &aggregate).await?;
@@ -232,13 +253,13 @@ impl StateStore {
     /// Checks that the author of a new command has seen the current version, and that no delayed
     /// command is about to change it.
     pub async fn check_seen(&self, request: &TransitionRequest) -> Decided<()> {
-        let find = sqlx::query_as::<_, (i32, bool, bool)>(
+        let find = sqlx::query_as::<_, (i32, bool, bool)>(AssertSqlSafe(format!(
             "select version, exists (select from order_transition where order_id = $1 and command_key = $2),
                  exists (select from order_batch_item item join order_batch batch on batch.id = item.batch_id
                          where item.order_id = $1 and item.done_at is null and batch.action ->> 'action' <> 'tag')
-             from shop_order where id = $1
-                 and ($3::text is null or exists (select from seller_part where order_id = $1 and seller = $3))",
-        );
+             from shop_order where id = {ID_PARAMETER}
+                 and ($3::text is null or exists (select from seller_part where order_id = $1 and seller = $3))"
+        )));
         let seller = request.command.seller().map(SellerId::as_str);
         let find = find
             .bind(request.order.uuid())
@@ -258,7 +279,7 @@ impl StateStore {
     /// Checks a command without executing it. Returns the money that would go back.
     pub async fn dry_run(&self, request: &TransitionRequest) -> Decided<Option<Money>> {
         let decided = within(async {
-            let mut sql = self.sql.acquire().await?;
+            let mut sql = self.sql.acquire_warm().await?;
             let Some(mut aggregate) = aggregate::read(&mut sql, request.order).await? else {
                 return Ok(Err(TransitionError::NotFound));
             };
@@ -270,6 +291,7 @@ impl StateStore {
             let currency = aggregate.priced.quote.currency;
             let has_money = aggregate.state.has_money();
             let judged = judge(&mut sql, request, &aggregate).await?;
+            self.sql.keep_warm(sql);
             Ok(judged.map(|change| {
                 let refund = change.map_or(0, |change| change.refund());
                 (has_money && refund > 0).then(|| Money::new(refund, currency))
@@ -298,8 +320,7 @@ impl StateStore {
         uncovered: &[UnitsAt],
     ) -> Decided<OrderAggregate> {
         let decided = within(async {
-            let mut sql = self.sql.acquire().await?;
-            let mut transaction = sql.begin().await?;
+            let mut transaction = self.sql.begin().await?;
             let decided = withdraw(&mut transaction, order, statement, key, uncovered).await?;
             // The shop does all that the shopper says, or nothing.
             if decided.is_ok() {
@@ -308,7 +329,7 @@ impl StateStore {
             Ok(decided)
         });
         let aggregate = decided.await??;
-        self.wanted.notify_one();
+        self.wake_effects(&aggregate);
         Ok(aggregate)
     }
 
@@ -317,35 +338,59 @@ impl StateStore {
         &self,
         order: &OrderAggregate,
     ) -> Result<BTreeSet<Sku>, DatabaseError> {
-        within(async { without_withdrawal(&mut *self.sql.acquire().await?, order).await }).await
+        Ok(without_withdrawal(order))
     }
 
     /// Returns the withdrawals of an order, the oldest first.
     pub async fn withdrawals(&self, order: OrderId) -> Result<Vec<Withdrawal>, DatabaseError> {
-        within(async { withdrawals(&mut *self.sql.acquire().await?, order).await }).await
+        within(withdrawals(&self.sql, order)).await
     }
 
     /// Records that the provider has the money. If the order was cancelled in the meantime, the
     /// recovery refunds it.
     pub async fn paid(&self, order: OrderId, reference: Option<&str>) -> Result<(), DatabaseError> {
-        let command = Command::Pay {
-            reference: reference.map(str::to_owned),
-        };
-        let actor = PROVIDER_ACTOR.to_owned();
-        match self
-            .transition(&TransitionRequest {
-                order,
-                command,
-                actor,
-                reason: None,
-                key: None,
-                seen: None,
-            })
-            .await
-        {
+        match self.transition(&provider_pays(order, reference)).await {
             Err(TransitionError::Database(error)) => Err(error),
             _ => Ok(()),
         }
+    }
+
+    /// Marks an ordinary order as paid and its payment as captured, without a transaction around the
+    /// statement. `false`: nothing was written, because the order needs more than that, or has changed
+    /// since it was read.
+    pub(crate) async fn paid_at_once(
+        &self,
+        order: &OrderAggregate,
+        reference: Option<&str>,
+    ) -> Result<bool, DatabaseError> {
+        let state = &order.state;
+        let is_card_order = order.has_provider() && state.bill.is_none() && state.balance() == 0;
+        if !is_card_order || !order.is_plain() || !state.sub_orders.is_empty() {
+            return Ok(false);
+        }
+        let request = provider_pays(order.id, reference);
+        let Ok(Some(change)) = state.decide(&request.command) else {
+            return Ok(false);
+        };
+        let write = Write::new(&request, order, &change, &fingerprint(&request), None)?;
+        let is_written = within(write.capture(&self.sql, reference)).await?;
+        if is_written {
+            orders_db::fault::after("transition");
+        }
+        Ok(is_written)
+    }
+}
+
+fn provider_pays(order: OrderId, reference: Option<&str>) -> TransitionRequest {
+    TransitionRequest {
+        order,
+        command: Command::Pay {
+            reference: reference.map(str::to_owned),
+        },
+        actor: PROVIDER_ACTOR.to_owned(),
+        reason: None,
+        key: None,
+        seen: None,
     }
 }
 
@@ -407,17 +452,8 @@ async fn rearrange(
         seen: None,
     };
     let change = Change::Allocated { lines };
-    record(
-        sql,
-        &request,
-        aggregate,
-        &change,
-        &fingerprint(&request),
-        None,
-    )
-    .await?;
-    aggregate.state.apply(&change, aggregate.placed_at);
-    Ok(())
+    let fingerprint = fingerprint(&request);
+    record(sql, &request, aggregate, &change, &fingerprint, None).await
 }
 
 /// Lets a partial cancellation take the `uncovered` units.
@@ -469,13 +505,19 @@ async fn decide(
                     key: None,
                     ..request.clone()
                 };
-                let recorded = record(sql, &request, &aggregate, &allocation, &fingerprint, None);
+                let recorded = record(
+                    sql,
+                    &request,
+                    &mut aggregate,
+                    &allocation,
+                    &fingerprint,
+                    None,
+                );
                 Box::pin(recorded).await?;
-                aggregate.state.apply(&allocation, aggregate.placed_at);
             }
             put_uncovered_first(sql, &mut aggregate, &change, uncovered).await?;
-            let after = record_steps(sql, request, aggregate, change, &fingerprint, None);
-            Ok(after.await?.ok_or(TransitionError::NotFound))
+            record_steps(sql, request, &mut aggregate, change, &fingerprint, None).await?;
+            Ok(Ok(aggregate))
         }
     }
 }
@@ -492,15 +534,15 @@ async fn confirm_move(sql: &mut PgConnection, effects: &[Uuid]) -> Result<bool, 
 }
 
 /// Records the steps of a change, and what follows from it. The last step has the key and completes the
-/// withdrawal. Returns the order afterwards.
+/// withdrawal.
 async fn record_steps(
     sql: &mut PgConnection,
     request: &TransitionRequest,
-    mut aggregate: OrderAggregate,
+    aggregate: &mut OrderAggregate,
     change: Change,
     fingerprint: &[u8],
     withdrawal: Option<(u32, &Statement)>,
-) -> Result<Option<OrderAggregate>, sqlx::Error> {
+) -> Result<(), sqlx::Error> {
     let balance = aggregate.state.balance();
     let changes = aggregate.state.steps(change.clone());
     for (nth, change) in (1..).zip(&changes) {
@@ -510,11 +552,7 @@ async fn record_steps(
             ..request.clone()
         };
         let completed = withdrawal.filter(|_| is_last);
-        record(sql, &request, &aggregate, change, fingerprint, completed).await?;
-        let Some(after) = aggregate::read(sql, request.order).await? else {
-            return Ok(None);
-        };
-        aggregate = after;
+        record(sql, &request, aggregate, change, fingerprint, completed).await?;
     }
     while let Some(command) = aggregate.state.follow_up(&change)
         && let Ok(Some(next)) = aggregate.state.decide(&command)
@@ -528,19 +566,14 @@ async fn record_steps(
             seen: None,
         };
         let own = self::fingerprint(&request);
-        Box::pin(record(sql, &request, &aggregate, &next, &own, None)).await?;
-        let Some(after) = Box::pin(aggregate::read(sql, request.order)).await? else {
-            return Ok(None);
-        };
-        aggregate = after;
+        Box::pin(record(sql, &request, aggregate, &next, &own, None)).await?;
     }
     // Most card orders never have a balance, and need no statement.
     if balance != 0 || aggregate.state.balance() != 0 {
-        unpaid::follow(sql, &aggregate).await?;
+        unpaid::follow(sql, aggregate).await?;
     }
-    sub_order_store::follow(sql, &aggregate).await?;
-    booking::follow(sql, &aggregate).await?;
-    Ok(Some(aggregate))
+    sub_order_store::follow(sql, aggregate).await?;
+    booking::follow(sql, aggregate).await
 }
 
 /// Returns what a command changes. `None` means that it was done before.
@@ -660,7 +693,7 @@ async fn withdraw(
         Known::Done => return Ok(Ok(aggregate)),
         Known::Other => return Ok(Err(TransitionError::KeyReused)),
     }
-    let earlier = withdrawals(sql, order).await?;
+    let earlier = withdrawals(&mut *sql, order).await?;
     let number = u32::try_from(earlier.len() + 1).unwrap_or(u32::MAX);
     let told: Vec<Contact> = earlier.into_iter().filter_map(|one| one.contact).collect();
     if let Some(contact) = &statement.contact
@@ -669,7 +702,7 @@ async fn withdraw(
         return Ok(Err(TransitionError::Refused(refused)));
     }
     let now = OffsetDateTime::now_utc();
-    let excluded = without_withdrawal(sql, &aggregate).await?;
+    let excluded = without_withdrawal(&aggregate);
     let commands = match aggregate.state.withdraw(&statement.lines, &excluded, now) {
         Ok(commands) => commands,
         Err(refused) => return Ok(Err(TransitionError::Refused(refused))),
@@ -698,39 +731,27 @@ async fn withdraw(
             seen: None,
         };
         let completed = is_last.then_some((number, statement));
-        let after = record_steps(sql, &request, aggregate, change, &fingerprint, completed);
-        let Some(after) = after.await? else {
-            return Ok(Err(TransitionError::NotFound));
-        };
-        aggregate = after;
+        record_steps(
+            sql,
+            &request,
+            &mut aggregate,
+            change,
+            &fingerprint,
+            completed,
+        )
+        .await?;
     }
     Ok(Ok(aggregate))
 }
 
 /// Goods without the right, downloads that the shopper has opened, and licence keys that the shopper
 /// can read.
-async fn without_withdrawal(
-    sql: &mut PgConnection,
-    order: &OrderAggregate,
-) -> Result<BTreeSet<Sku>, sqlx::Error> {
+fn without_withdrawal(order: &OrderAggregate) -> BTreeSet<Sku> {
     let mut excluded = order.priced.no_withdrawal.clone();
-    let lines = order.priced.quote.lines.iter().zip(&order.state.lines);
-    let mut has_downloads = false;
-    for (line, state) in lines {
-        has_downloads |= line.supply == Supply::Download;
-        if line.supply == Supply::LicenceKey && state.shipped > 0 {
-            excluded.insert(line.sku.clone());
-        }
-    }
-    if has_downloads {
-        let opened: Vec<String> =
-            sqlx::query_scalar("select sku from opened_download where order_id = $1")
-                .bind(order.id.uuid())
-                .fetch_all(sql)
-                .await?;
-        excluded.extend(opened.iter().filter_map(|sku| Sku::parse(sku).ok()));
-    }
-    Ok(excluded)
+    let lines = order.state.lines.iter();
+    let keys = lines.filter(|line| line.supply == Supply::LicenceKey && line.shipped > 0);
+    excluded.extend(keys.map(|line| line.sku.clone()));
+    excluded
 }
 
 /// The units as the API shows them.
@@ -743,22 +764,29 @@ pub fn units_of(units: Units) -> Option<UnitsOf> {
 }
 
 async fn withdrawals(
-    sql: &mut PgConnection,
+    sql: impl PgExecutor<'_>,
     order: OrderId,
 ) -> Result<Vec<Withdrawal>, sqlx::Error> {
-    let find = "select withdrawal, at from order_transition where order_id = $1 and withdrawal is not null order by version";
-    let rows = sqlx::query(find).bind(order.uuid()).fetch_all(sql).await?;
-    let withdrawal = |(number, row): (u32, &sqlx::postgres::PgRow)| {
-        let Json(statement): Json<Statement> = row.try_get("withdrawal")?;
-        Ok(Withdrawal {
-            number,
-            lines: statement.lines.into_iter().filter_map(units_of).collect(),
-            name: statement.name,
-            contact: statement.contact,
-            at: row.try_get("at")?,
-        })
+    let find = sqlx::query_as::<_, (Json<Statement>, OffsetDateTime)>(
+        "select withdrawal, at from order_transition where order_id = $1 and withdrawal is not null order by version",
+    );
+    let rows = find.bind(order.uuid()).fetch_all(sql).await?.into_iter();
+    Ok(numbered(rows.map(|(Json(statement), at)| WithdrawalRow {
+        statement,
+        at,
+    })))
+}
+
+/// `rows` has the oldest first.
+pub(crate) fn numbered(rows: impl IntoIterator<Item = WithdrawalRow>) -> Vec<Withdrawal> {
+    let withdrawal = |(number, WithdrawalRow { statement, at })| Withdrawal {
+        number,
+        lines: statement.lines.into_iter().filter_map(units_of).collect(),
+        name: statement.name,
+        contact: statement.contact,
+        at,
     };
-    (1..).zip(&rows).map(withdrawal).collect()
+    (1..).zip(rows).map(withdrawal).collect()
 }
 
 /// SHA-256 of the command, without its author and reason, because a colleague may repeat it.
@@ -766,73 +794,21 @@ fn fingerprint(request: &TransitionRequest) -> Vec<u8> {
     Sha256::digest(serde_json::to_vec(&request.command).unwrap_or_default()).to_vec()
 }
 
-/// A change as the history has it.
-#[derive(Serialize)]
-struct StoredChange<'a> {
-    #[serde(flatten)]
-    change: &'a Change,
-    /// `false` for a cancellation whose goods did not return to stock. It changes nothing in the order.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    restock: Option<bool>,
-}
-
-/// Writes the change, the new status, the effects and the event. `withdrawal` is what the change
-/// completes, with its number.
+/// Writes a change of a locked order, and brings `aggregate` up to date. `withdrawal` is what the
+/// change completes, with its number.
 async fn record(
     sql: &mut PgConnection,
     request: &TransitionRequest,
-    aggregate: &OrderAggregate,
+    aggregate: &mut OrderAggregate,
     change: &Change,
     fingerprint: &[u8],
     withdrawal: Option<(u32, &Statement)>,
 ) -> Result<(), sqlx::Error> {
-    let mut after = aggregate.state.clone();
-    after.apply(change, aggregate.placed_at);
     let id = request.order.uuid();
-    let version = after.version;
-    let status = after.status().as_str();
-    let restock = request.command.is_without_restock().then_some(false);
-    sqlx::query!(
-        "insert into order_transition (order_id, version, change, status, actor, reason, command_key, fingerprint)
-         values ($1, $2, $3, $4, $5, $6, $7, $8)",
-        id,
-        version,
-        Json(StoredChange { change, restock }) as _,
-        status,
-        request.actor,
-        request.reason,
-        request.key,
-        fingerprint,
-    )
-    .execute(&mut *sql)
-    .await?;
-    if let Some((_, statement)) = withdrawal {
-        sqlx::query(
-            "update order_transition set withdrawal = $3 where order_id = $1 and version = $2",
-        )
-        .bind(id)
-        .bind(version)
-        .bind(Json(statement))
-        .execute(&mut *sql)
-        .await?;
-    }
-    sqlx::query!(
-        "update shop_order set status = $2, version = $3 where id = $1",
-        id,
-        status,
-        version,
-    )
-    .execute(&mut *sql)
-    .await?;
-    if matches!(change, Change::Shipped { .. } | Change::HandedOver { .. }) {
-        // Only payments that wait for the first goods to leave have no date.
-        sqlx::query!(
-            "update payment set due_at = now() where order_id = $1 and due_at is null",
-            id
-        )
-        .execute(&mut *sql)
-        .await?;
-    }
+    let write = Write::new(request, aggregate, change, fingerprint, withdrawal)?;
+    let is_correction = matches!(request.command, Command::Correct { .. });
+    let stays_plain = aggregate.is_plain() && !write.has_effects() && !is_correction;
+    let row = write.execute(sql).await?;
     if let Command::Correct { contact, address } = &request.command {
         // The order stays with its owner, whom the former contact names.
         let correct = sqlx::query(
@@ -858,33 +834,15 @@ async fn record(
     if matches!(change, Change::Paid { .. }) && aggregate.priced.has_digital_goods() {
         provision::want(sql, &[request.order]).await?;
     }
-    if after.is_cancelled && aggregate.priced.has_digital_goods() {
+    let is_cancelled = aggregate.state.is_cancelled || matches!(change, Change::Cancelled { .. });
+    if is_cancelled && aggregate.priced.has_digital_goods() {
         provision::want_keys_back(sql, request.order).await?;
     }
-    let effects = effects(request.order, &aggregate.priced, &aggregate.state, change);
-    let mut effects = with_stock_details(effects, &after, &request.command, change);
-    for effect in &mut effects {
-        // A database that went back in time uses versions again, and the provider may have another
-        // refund of this one. That counts as an offset.
-        if matches!(effect.body, EffectBody::Refund { .. }) {
-            effect.id = Uuid::new_v4();
-        }
+    if stays_plain {
+        return aggregate.append(row);
     }
-    write_effects(sql, request.order, version, &effects).await?;
-    // The shopper must not be told of a refund, because no money goes back.
-    let is_accepted_shortfall =
-        matches!(request.command, Command::Receive { .. }) && change.refund() > 0;
-    if !is_accepted_shortfall
-        && let Some(event) = event_of(
-            request.order,
-            aggregate.priced.total(),
-            (&after, change),
-            request.reason.as_deref(),
-            withdrawal.map(|(number, _)| number),
-        )
-    {
-        orders_outbox::insert(sql, &OutboxRow::new(request.order, version, &event)?).await?;
-    }
+    let after = Box::pin(aggregate::read(sql, request.order)).await?;
+    *aggregate = after.ok_or(sqlx::Error::RowNotFound)?;
     Ok(())
 }
 

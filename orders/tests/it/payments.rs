@@ -134,12 +134,12 @@ async fn a_shopper_pays_on_the_providers_page_and_confirms_with_the_bank() {
     assert_eq!(books_balance(&shop.running, "LAMP", 10).await.len(), 2);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pending_payment_is_finished_by_the_providers_word() {
+/// A shop whose webhooks the test receives, each with its signature. The provider starts before
+/// `orders`, so the test forwards them.
+async fn shop_with_webhooks() -> (Shop, tokio::sync::mpsc::Receiver<(String, String)>) {
     let running = Running::start().await;
     running.receive("LAMP", "eu-1", 5).await;
-    // The provider starts before `orders`, so the test receives the webhooks and forwards them.
-    let (hooks, mut heard) = tokio::sync::mpsc::channel::<(String, String)>(100);
+    let (hooks, heard) = tokio::sync::mpsc::channel::<(String, String)>(100);
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let receiver = format!("http://{}/hook", listener.local_addr().unwrap());
     let take = async move |headers: axum::http::HeaderMap, body: String| {
@@ -159,7 +159,27 @@ async fn a_pending_payment_is_finished_by_the_providers_word() {
         .await
     });
     let sandbox = Sandbox::start(&[receiver]).await;
-    let mut shop = Shop::of(running, sandbox);
+    (Shop::of(running, sandbox), heard)
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_event_of_a_recorded_order_is_accepted_and_not_stored() {
+    let (shop, mut heard) = shop_with_webhooks().await;
+    let orders = shop.orders(None).await;
+    let ada = shop.shopper(&orders, 1).await;
+    let bought = pay(&ada, &key(), "pm_card_visa").await.unwrap();
+    shop.comes_to(order_of(&bought), "captured").await;
+    let event = tokio::time::timeout(Duration::from_secs(30), heard.recv()).await;
+    let (signature, body) = event.unwrap().unwrap();
+    let request = Client::new(orders.http).request(Method::POST, "/v1/payments/webhooks");
+    let request = request.body(body).header("stripe-signature", &signature);
+    request.await.expect(200);
+    assert_eq!(shop.running.count("payment_event").await, 0);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_pending_payment_is_finished_by_the_providers_word() {
+    let (mut shop, mut heard) = shop_with_webhooks().await;
     // Without a webhook, `orders` would finish this payment only after the end of the test.
     (shop.hold_ms, shop.reconcile_after_ms) = (LONG_MS, NEVER_MS);
     let orders = shop.orders(None).await;

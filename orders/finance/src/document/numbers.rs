@@ -6,7 +6,7 @@
 
 use orders_api::Address;
 use orders_db::{Connections, DatabaseError, within};
-use sqlx::{AssertSqlSafe, Connection, Row, postgres::PgRow, types::Json};
+use sqlx::{AssertSqlSafe, Row, postgres::PgRow, types::Json};
 use storefront_types::{OrderId, enum_names};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -15,7 +15,7 @@ use super::content::Content;
 
 /// Documents of one transaction. It takes some milliseconds, because events wait for the oldest
 /// transaction.
-const BATCH_SIZE: i64 = 100;
+pub(super) const BATCH_SIZE: usize = 100;
 
 /// Old documents that get their numbers in one transaction. It reads as many addresses, and writes as
 /// many rows to two tables with five indexes, which takes about 0.1 s. So two million documents need
@@ -41,6 +41,13 @@ pub(super) struct Due {
     pub(super) kind: Kind,
     pub(super) version: i32,
     pub(super) taxed_at: OffsetDateTime,
+}
+
+impl Due {
+    /// Whether [`number_old`] may have work.
+    pub(super) fn is_old(&self) -> bool {
+        OffsetDateTime::now_utc() - self.taxed_at > time::Duration::DAY
+    }
 }
 
 /// A document that gets its number next.
@@ -202,15 +209,14 @@ pub(super) async fn of_period(
 /// new invoices would wait for hours after an upgrade. Returns the number of documents.
 pub(super) async fn number_old(sql: &Connections, seller: &str) -> Result<i64, DatabaseError> {
     within(async {
-        let mut connection = sql.acquire().await?;
         let waits = sqlx::query_scalar::<_, bool>(
             "select exists (select from document_due
                             where not only_content and taxed_at < now() - interval '1 day' and try_after <= now())",
         );
-        if !waits.fetch_one(&mut *connection).await? {
+        if !waits.fetch_one(sql).await? {
             return Ok(0);
         }
-        let mut transaction = connection.begin().await?;
+        let mut transaction = sql.begin().await?;
         // Instances wait for each other here, as in `issue`.
         sqlx::query("select last from document_number order by kind for update")
             .execute(&mut *transaction)
@@ -253,11 +259,11 @@ pub(super) async fn number_old(sql: &Connections, seller: &str) -> Result<i64, D
 /// Returns the next documents that need a number, in the order of payments and refunds, and then
 /// those that need only their content.
 pub(super) async fn next(sql: &Connections) -> Result<Vec<Due>, DatabaseError> {
-    let next = sqlx::query(
+    let next = sqlx::query(AssertSqlSafe(format!(
         "select order_id, kind, version, taxed_at from document_due where try_after <= now()
-         order by only_content, taxed_at, order_id, version limit $1",
-    );
-    let rows = within(async { next.bind(BATCH_SIZE).fetch_all(sql).await }).await?;
+         order by only_content, taxed_at, order_id, version limit {BATCH_SIZE}"
+    )));
+    let rows = within(next.fetch_all(sql)).await?;
     let due = |row: &PgRow| {
         Ok(Due {
             order: OrderId::new(row.try_get("order_id")?),
@@ -342,34 +348,34 @@ fn key(due: &Due) -> Key {
 /// number, and gets its content.
 pub(super) async fn issue(sql: &Connections, ready: &[Ready]) -> Result<(), DatabaseError> {
     within(async {
-        let mut connection = sql.acquire().await?;
-        let mut transaction = connection.begin().await?;
+        let mut transaction = sql.begin().await?;
         let last = sqlx::query_as::<_, (String, i64)>(
             "select kind, last from document_number order by kind for update",
         );
         let mut last = last.fetch_all(&mut *transaction).await?;
-        let mut all = Columns::default();
-        ready.iter().for_each(|ready| all.add(ready, 0));
+        let orders: Vec<Uuid> = ready.iter().map(|one| one.due.order.uuid()).collect();
+        let kinds: Vec<&str> = ready.iter().map(|one| one.due.kind.as_str()).collect();
+        let versions: Vec<i32> = ready.iter().map(|one| one.due.version).collect();
         // Another instance may have been faster.
-        let taken = sqlx::query_as::<_, (Uuid, String, i32)>(
+        let taken = sqlx::query_as::<_, (Uuid, String, i32, bool)>(
             "delete from document_due due using unnest($1::uuid[], $2::text[], $3::integer[]) as ready (order_id, kind, version)
              where due.order_id = ready.order_id and due.kind = ready.kind and due.version = ready.version
-             returning due.order_id, due.kind, due.version",
+             returning due.order_id, due.kind, due.version,
+                 (select true from document known
+                  where known.order_id = due.order_id and known.kind = due.kind and known.version = due.version limit 1) is not null",
         );
-        let taken = taken.bind(&all.orders).bind(&all.kinds).bind(&all.versions);
+        let taken = taken.bind(orders).bind(kinds).bind(versions);
         let taken = taken.fetch_all(&mut *transaction).await?;
-        let known = sqlx::query_as::<_, (Uuid, String, i32)>(
-            "select order_id, kind, version from document where order_id = any($1)",
-        );
-        let known = known.bind(&all.orders).fetch_all(&mut *transaction).await?;
-        let has = |list: &[(Uuid, String, i32)], (order, kind, version): Key| {
-            list.iter()
-                .any(|one| one.0 == order && one.1 == kind && one.2 == version)
-        };
         let mut new = Columns::default();
         let mut old = Columns::default();
-        for ready in ready.iter().filter(|ready| has(&taken, key(&ready.due))) {
-            if has(&known, key(&ready.due)) {
+        for ready in ready {
+            let is_own = |row: &&(Uuid, String, i32, bool)| {
+                (row.0, row.1.as_str(), row.2) == key(&ready.due)
+            };
+            let Some((.., has_number)) = taken.iter().find(is_own) else {
+                continue;
+            };
+            if *has_number {
                 old.add(ready, 0);
                 continue;
             }
@@ -379,8 +385,13 @@ pub(super) async fn issue(sql: &Connections, ready: &[Ready]) -> Result<(), Data
                 new.add(ready, *last);
             }
         }
+        let (kinds, numbers): (Vec<String>, Vec<i64>) = last.into_iter().unzip();
         sqlx::query(
-            "insert into document (kind, number, order_id, version, seller, address, content, taxed_at, currency, total, tax)
+            "with counted as (
+                 update document_number set last = new.last from unnest($12::text[], $13::bigint[]) as new (kind, last)
+                 where document_number.kind = new.kind
+             )
+             insert into document (kind, number, order_id, version, seller, address, content, taxed_at, currency, total, tax)
              select * from unnest($1::text[], $2::bigint[], $3::uuid[], $4::integer[], $5::text[], $6::jsonb[], $7::jsonb[],
                  $8::timestamptz[], $9::text[], $10::bigint[], $11::bigint[])",
         )
@@ -395,8 +406,13 @@ pub(super) async fn issue(sql: &Connections, ready: &[Ready]) -> Result<(), Data
         .bind(&new.currencies)
         .bind(&new.totals)
         .bind(&new.taxes)
+        .bind(kinds)
+        .bind(numbers)
         .execute(&mut *transaction)
         .await?;
+        if old.orders.is_empty() {
+            return transaction.commit().await;
+        }
         sqlx::query(
             "update document set content = ready.content, taxed_at = ready.taxed_at, currency = ready.currency, total = ready.total, tax = ready.tax
              from unnest($1::uuid[], $2::text[], $3::integer[], $4::jsonb[], $5::timestamptz[], $6::text[], $7::bigint[], $8::bigint[])
@@ -414,13 +430,6 @@ pub(super) async fn issue(sql: &Connections, ready: &[Ready]) -> Result<(), Data
         .bind(&old.taxes)
         .execute(&mut *transaction)
         .await?;
-        let (kinds, numbers): (Vec<String>, Vec<i64>) = last.into_iter().unzip();
-        let count = sqlx::query(
-            "update document_number set last = new.last from unnest($1::text[], $2::bigint[]) as new (kind, last)
-             where document_number.kind = new.kind",
-        );
-        let count = count.bind(kinds).bind(numbers);
-        count.execute(&mut *transaction).await?;
         transaction.commit().await
     })
     .await

@@ -1,6 +1,6 @@
 //! Orders and missed events for `notifications`, at a lower priority than checkouts.
 
-use std::{collections::HashSet, sync::Arc, time::Duration};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
 use axum::extract::{Path, State};
 use catalog_api::Supply;
@@ -8,12 +8,13 @@ use http::StatusCode;
 use orders_api::{
     MAX_ORDERS_TO_TELL, NO_SHIPPING, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest,
 };
-use orders_db::{after_sale, within};
+use orders_db::{after_sale, scaled, within};
+use orders_finance::Titles;
 use orders_http::{Answer, database_failed};
+use orders_records::AnnotatedOrder;
 use storefront_service::{ProblemResponse, StrictJson, events::MissedRequest, invalid, private};
 use storefront_types::OrderId;
-use tokio::time::Instant;
-use uuid::Uuid;
+use tokio::time::{Instant, timeout_at};
 
 use crate::app::App;
 
@@ -22,8 +23,12 @@ const READ_BUDGET: Duration = Duration::from_secs(2);
 
 /// An order with its history for `notifications`, which has no staff token.
 pub(crate) async fn order(State(app): State<Arc<App>>, Path(id): Path<String>) -> Answer {
-    let order = after_sale(app.order_to_notify(&id)).await?;
-    Ok(private(StatusCode::OK, &order))
+    let order = after_sale(async {
+        let order = app.annotated(&id).await?;
+        let titles = app.documents.current_titles(&[&order.aggregate]).await;
+        app.order_to_notify(order, &titles).await
+    });
+    Ok(private(StatusCode::OK, &order.await?))
 }
 
 /// The orders of a batch of messages.
@@ -35,38 +40,43 @@ pub(crate) async fn orders(
         let reason = format!("send at most {MAX_ORDERS_TO_TELL} ids");
         return Err(invalid("ids", &reason));
     }
-    let until = Instant::now() + READ_BUDGET;
+    let until = Instant::now() + scaled(READ_BUDGET);
     after_sale(read_orders(&app, request, until)).await
 }
 
+/// Leaves out an order that fails. The caller asks for it on its own, and learns the reason then.
 async fn read_orders(app: &App, request: OrdersToTellRequest, until: Instant) -> Answer {
-    let asked: Vec<Uuid> = request
-        .if_with_browsers
-        .iter()
-        .map(|id| id.uuid())
-        .collect();
-    let found = sqlx::query_scalar::<_, Uuid>(
-        "select distinct order_id from order_browser where order_id = any($1)",
-    );
-    let found = within(found.bind(asked).fetch_all(&app.sql)).await;
-    let found = found.map_err(database_failed)?;
-    let (with_browsers, without_browsers): (Vec<OrderId>, Vec<OrderId>) = request
-        .if_with_browsers
-        .into_iter()
-        .partition(|id| found.contains(&id.uuid()));
-    let ids: HashSet<OrderId> = request.ids.into_iter().chain(with_browsers).collect();
-    let mut orders = Vec::new();
-    for id in ids {
-        if Instant::now() > until {
-            break;
+    let optional = request.if_with_browsers.iter().map(|id| (*id, false));
+    let wanted = request.ids.iter().map(|id| (*id, true));
+    let asked: HashMap<OrderId, bool> = optional.chain(wanted).collect();
+    let asked = Vec::from_iter(asked);
+    let read = timeout_at(until, app.states.read_annotated(&asked)).await;
+    let mut answer = OrdersToTell::default();
+    let mut found = Vec::new();
+    let mut outage = None;
+    for ((id, _), order) in asked.into_iter().zip(read.unwrap_or_default()) {
+        match order {
+            Ok(order) => {
+                let has_browsers = order.as_ref().is_some_and(|one| !one.browsers.is_empty());
+                if !has_browsers && request.if_with_browsers.contains(&id) {
+                    answer.without_browsers.push(id);
+                }
+                found.extend(order);
+            }
+            Err(error) if error.is_temporary() => outage = outage.or(Some(error)),
+            Err(_) => {}
         }
-        // The caller asks for a missing order on its own, and learns the reason then.
-        orders.extend(app.order_to_notify(&id.to_string()).await.ok());
     }
-    let answer = OrdersToTell {
-        orders,
-        without_browsers,
-    };
+    if let Some(error) = outage.filter(|_| found.is_empty()) {
+        return Err(database_failed(error));
+    }
+    let aggregates: Vec<_> = found.iter().map(|order| &order.aggregate).collect();
+    let titles = app.documents.current_titles(&aggregates).await;
+    for order in found {
+        // Only digital goods and returns to sellers wait for anything here.
+        let told = timeout_at(until, app.order_to_notify(order, &titles)).await;
+        answer.orders.extend(told.ok().and_then(Result::ok));
+    }
     Ok(private(StatusCode::OK, &answer))
 }
 
@@ -76,8 +86,10 @@ pub(crate) async fn missed_events(
     StrictJson(request): StrictJson<MissedRequest>,
 ) -> Answer {
     let read = within(async {
-        let mut sql = app.sql.acquire().await?;
-        orders_outbox::missed_events(&mut sql, &request).await
+        let mut sql = app.sql.acquire_warm().await?;
+        let missed = orders_outbox::missed_events(&mut sql, &request).await?;
+        app.sql.keep_warm(sql);
+        Ok(missed)
     });
     let missed = after_sale(read).await.map_err(database_failed)?;
     Ok(private(StatusCode::OK, &missed))
@@ -85,20 +97,21 @@ pub(crate) async fn missed_events(
 
 impl App {
     /// An order with all that a message says about it.
-    pub(crate) async fn order_to_notify(
+    async fn order_to_notify(
         &self,
-        id: &str,
+        order: AnnotatedOrder,
+        titles: &Titles,
     ) -> Result<OrderWithBrowsers, ProblemResponse> {
-        let (aggregate, mut detail) = self.aggregate_and_detail(id).await?;
+        let mut detail = self.detail_of(&order).await;
+        let aggregate = &order.aggregate;
         let is_digital = |parcel: &orders_api::Parcel| parcel.carrier == NO_SHIPPING;
         if detail.order.parcels.iter().any(is_digital) {
-            let goods = self.digital.goods(&aggregate).await;
+            let goods = self.digital.goods(aggregate).await;
             detail.order.digital = goods.map_err(database_failed)?;
         }
         self.add_return_addresses(&mut detail.order).await?;
-        let browsers = self.orders.browsers(detail.order.id).await;
-        let language = self.documents.language(&aggregate).await;
-        let titles = self.documents.titles(&aggregate, &language).await;
+        let language = self.documents.language(aggregate).await;
+        let titles = titles.of(aggregate, &language);
         for (line, title) in detail.order.lines.iter_mut().zip(titles) {
             line.title = title;
         }
@@ -112,7 +125,7 @@ impl App {
             time_zone: Some(self.business.zone().to_string()),
             return_address: self.business.return_address(),
             detail,
-            browsers: browsers.map_err(database_failed)?,
+            browsers: order.browsers,
         })
     }
 }

@@ -4,7 +4,7 @@
 use orders_api::RefundState;
 use orders_db::{Connections, DatabaseError, within};
 use orders_payments::Outflow;
-use sqlx::{Connection, PgConnection, types::Json};
+use sqlx::{PgConnection, types::Json};
 use storefront_types::{Money, OrderId};
 use uuid::Uuid;
 
@@ -48,7 +48,6 @@ pub(super) async fn apply(
     outflow: &Outflow,
 ) -> Result<Vec<Uuid>, DatabaseError> {
     within(async {
-        let mut sql = sql.acquire().await?;
         let mut transaction = sql.begin().await?;
         lock(&mut transaction, order).await?;
         let mut rows = refunds(&mut transaction, order).await?;
@@ -119,8 +118,7 @@ impl StateStore {
     /// Asks the provider again for the refunds that it refused or failed to send.
     pub async fn retry_refunds(&self, id: OrderId) -> Result<OrderAggregate, TransitionError> {
         let retried = within(async {
-            let mut sql = self.sql.acquire().await?;
-            let mut transaction = sql.begin().await?;
+            let mut transaction = self.sql.begin().await?;
             lock(&mut transaction, id).await?;
             let rows = refunds(&mut transaction, id).await?;
             let mut owed = match aggregate::read(&mut transaction, id).await? {

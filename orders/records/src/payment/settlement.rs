@@ -282,6 +282,11 @@ impl Settlement {
         order: OrderId,
         reference: Option<&str>,
     ) -> Result<Taken, SettlementError> {
+        if let Some(found) = self.states.read(order).await?
+            && self.states.paid_at_once(&found, reference).await?
+        {
+            return Ok(Taken::Captured);
+        }
         // Change the order first, because the recovery ignores captured payments.
         self.states.paid(order, reference).await?;
         self.store.captured(order, reference).await?;

@@ -72,6 +72,7 @@ impl PaymentStore {
         order: OrderId,
         reference: Option<&str>,
     ) -> Result<Option<(Recorded, Option<Money>)>, DatabaseError> {
+        // `by_key` explains the last condition.
         let find = sqlx::query!(
             r#"select status, $2::text is not null and not exists (
                    select from payment where order_id = $1 and (reference = $2 or (reference is null and state in ('authorised', 'failed')))
@@ -80,7 +81,7 @@ impl PaymentStore {
                 from payment, (select sum((body #>> '{amount,amount}')::bigint)::bigint as waiting from order_effect
                                where order_id = $1 and kind = 'refund' and done_at is null) refunds
                 where order_id = $1 and waiting > 0) as "amount: Json<Money>"
-               from shop_order where id = $1"#,
+               from shop_order where id = concat($1::uuid)::uuid"#,
             order.uuid(),
             reference,
         );
