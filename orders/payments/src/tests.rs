@@ -582,6 +582,26 @@ async fn a_signed_webhook_names_the_order_and_the_payment() {
 }
 
 #[tokio::test]
+async fn an_unanswered_webhook_delays_no_other() {
+    let (heard, mut hooks) = mpsc::channel(10);
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let receiver = format!("http://{}/hook", listener.local_addr().unwrap());
+    let hang = async move |body: String| {
+        heard.send(body).await.unwrap();
+        std::future::pending::<()>().await
+    };
+    let routes = axum::Router::new().route("/hook", axum::routing::post(hang));
+    tokio::spawn(async move { axum::serve(listener, routes).await });
+    let provider = Provider::start(&["--webhook", &receiver]).await;
+    for _ in 0..2 {
+        let bought = charge(Some("pm_card_visa"));
+        let reference = provider.reference_of(&bought).await;
+        let body = hooks.recv().await.unwrap();
+        assert!(body.contains(&reference), "a retry came first: {body}");
+    }
+}
+
+#[tokio::test]
 async fn an_authorisation_is_found_behind_a_page_of_newer_payments() {
     let provider = Provider::start(&[]).await;
     let since = OffsetDateTime::now_utc() - time::Duration::MINUTE;

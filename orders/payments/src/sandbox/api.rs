@@ -19,7 +19,7 @@ use super::{
     cards::{self, Outcome, Refunding},
     limit::{self, Limit},
     objects::{charged, complete, new_intent, new_refund, with_status},
-    store::{Form, REPLAYED, Reply, Shared, Store, new_id, now},
+    store::{Among, Form, REPLAYED, Reply, Shared, Store, new_id, now},
 };
 
 /// Longer than a shop waits for an answer.
@@ -299,14 +299,10 @@ async fn cancel(State(store): State<Shared>, Path(id): Path<String>) -> Response
 }
 
 async fn intents(State(store): State<Shared>, Query(query): Query<Form>) -> Response {
-    let time = |name: &str| query.get(name).and_then(|time| time.parse::<i64>().ok());
-    let since = time("created[gte]").unwrap_or(i64::MIN);
-    let until = time("created[lt]").unwrap_or(i64::MAX);
-    let is_wanted = |intent: &Value| {
-        let created = intent["created"].as_i64().unwrap_or_default();
-        (since..until).contains(&created)
-    };
-    Json(store.lock().await.page("pi_", &query, is_wanted)).into_response()
+    let until = query.get("created[lt]").and_then(|time| time.parse().ok());
+    let is_wanted = |intent: &Value| until.is_none() || intent["created"].as_i64() < until;
+    let store = store.lock().await;
+    Json(store.page("pi_", Among::All, &query, is_wanted)).into_response()
 }
 
 /// Finds payments by order (`metadata['order_id']:'...'`), or uncaptured ones by age
@@ -330,12 +326,12 @@ async fn search(State(store): State<Shared>, Query(query): Query<Form>) -> Respo
     let is_found = |intent: &Value| {
         let created = intent["created"].as_i64().unwrap_or_default();
         created <= newest
-            && order.is_none_or(|order| intent["metadata"]["order_id"] == order)
             && times.as_ref().is_none_or(|times| {
                 times.contains(&created) && has_status(intent, &["requires_capture"])
             })
     };
-    let mut found = store.page("pi_", &query, is_found);
+    let among = order.map_or(Among::Waiting, Among::ChildrenOf);
+    let mut found = store.page("pi_", among, &query, is_found);
     // A search continues with `next_page`, and a list after the last id.
     let last = found["data"].as_array().and_then(|data| data.last());
     let next_page = last.filter(|_| found["has_more"] == true);
@@ -357,11 +353,9 @@ async fn create_refund(
 fn refund(store: &Store, form: &Form) -> Result<Reply, Reply> {
     let intent = form.get("payment_intent").and_then(|id| store.get(id));
     let intent = intent.ok_or_else(|| Reply::missing("payment_intent"))?;
-    let is_given = |refund: &&Value| {
-        refund["payment_intent"] == intent["id"] && !has_status(refund, &["failed", "canceled"])
-    };
+    let is_given = |refund: &&Value| !has_status(refund, &["failed", "canceled"]);
     let refunded: i64 = store
-        .all("re_")
+        .refunds_of(&intent)
         .filter(is_given)
         .filter_map(|refund| refund["amount"].as_i64())
         .sum();
@@ -403,12 +397,8 @@ fn has_failed_before(store: &Store, intent: &Value) -> bool {
 
 async fn refunds(State(store): State<Shared>, Query(query): Query<Form>) -> Response {
     let intent = query.get("payment_intent");
-    let since = query.get("created[gte]").and_then(|time| time.parse().ok());
-    let is_wanted = |refund: &Value| {
-        intent.is_none_or(|intent| refund["payment_intent"] == *intent)
-            && refund["created"].as_i64() >= since
-    };
-    Json(store.lock().await.page("re_", &query, is_wanted)).into_response()
+    let among = intent.map_or(Among::All, |intent| Among::ChildrenOf(intent));
+    Json(store.lock().await.page("re_", among, &query, |_| true)).into_response()
 }
 
 async fn create_session(
@@ -461,7 +451,8 @@ async fn sessions(State(store): State<Shared>, Query(query): Query<Form>) -> Res
         };
         has("status") && has("payment_intent")
     };
-    Json(store.lock().await.page("cs_", &query, is_wanted)).into_response()
+    let store = store.lock().await;
+    Json(store.page("cs_", Among::All, &query, is_wanted)).into_response()
 }
 
 async fn webhook_endpoints(State(store): State<Shared>) -> Response {

@@ -16,7 +16,7 @@ use super::{
     cards::BYPASS_PENDING,
     pages::{Choice, Page, go, gone},
     platform::AccountKind,
-    store::{Form, REPLAYED, Reply, Shared, Store, new_id, now},
+    store::{Among, Form, REPLAYED, Reply, Shared, Store, new_id, now},
 };
 
 /// A link to the sign-up page works for this time.
@@ -321,7 +321,13 @@ async fn transfers(State(store): State<Shared>, Query(query): Query<Form>) -> Re
         };
         has("transfer_group") && has("destination")
     };
-    Json(store.lock().await.page("tr_", &query, is_wanted)).into_response()
+    Json(
+        store
+            .lock()
+            .await
+            .page("tr_", Among::All, &query, is_wanted),
+    )
+    .into_response()
 }
 
 /// Takes a transfer back, or a part of it.

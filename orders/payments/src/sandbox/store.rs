@@ -120,12 +120,24 @@ pub(super) struct Times {
     pub(super) pending_s: u32,
 }
 
+/// The objects that a list looks at. Only `All` takes longer as the account grows.
+#[derive(Clone, Copy)]
+pub(super) enum Among<'a> {
+    All,
+    /// Those that change as time passes.
+    Waiting,
+    /// The payments of an order, or the refunds and the page of a payment.
+    ChildrenOf(&'a str),
+}
+
 pub(super) struct Store {
     /// By id. The answer to an idempotency key is an object too.
     objects: BTreeMap<String, Value>,
     /// Ids of objects that change as time passes: pending and authorised payments, open payment
     /// pages, and refunds that the bank has not decided about.
     waiting: BTreeSet<String>,
+    /// The index of [`Among::ChildrenOf`]: the id of an order or a payment, and that of its child.
+    children: BTreeSet<(String, String)>,
     file: Option<File>,
     times: Times,
     pub(super) platform: Platform,
@@ -151,10 +163,11 @@ impl Store {
         platform: Platform,
         webhooks: Webhooks,
     ) -> io::Result<Self> {
-        let (objects, waiting) = Default::default();
+        let (objects, waiting, children) = Default::default();
         let mut store = Self {
             objects,
             waiting,
+            children,
             file: None,
             times,
             platform,
@@ -185,6 +198,10 @@ impl Store {
                 self.waiting.insert(id.clone());
             } else {
                 self.waiting.remove(&id);
+            }
+            let parent = object["payment_intent"].as_str();
+            if let Some(parent) = parent.or(object["metadata"]["order_id"].as_str()) {
+                self.children.insert((parent.to_owned(), id.clone()));
             }
             self.objects.insert(id, object);
         }
@@ -217,9 +234,8 @@ impl Store {
             return None;
         }
         let intent = self.get(refund["payment_intent"].as_str()?)?;
-        let is_given =
-            |other: &&Value| other["payment_intent"] == intent["id"] && other["status"] != "failed";
-        let refunds = self.all("re_").filter(is_given).chain([refund]);
+        let is_given = |other: &&Value| other["status"] != "failed";
+        let refunds = self.refunds_of(&intent).filter(is_given).chain([refund]);
         let refunded: i64 = refunds.filter_map(|refund| refund["amount"].as_i64()).sum();
         let id = intent["id"].as_str()?.replacen("pi_", "ch_", 1);
         Some(
@@ -316,23 +332,47 @@ impl Store {
 
     /// Returns the Checkout Session whose page created a payment.
     pub(super) fn session_of(&self, intent: &str) -> Option<Value> {
-        self.all("cs_")
-            .find(|session| session["payment_intent"] == intent)
-            .cloned()
+        let mut sessions = self.list("cs_", Among::ChildrenOf(intent), None);
+        sessions.next().cloned()
+    }
+
+    pub(super) fn refunds_of(&self, intent: &Value) -> impl Iterator<Item = &Value> {
+        let id = intent["id"].as_str().unwrap_or_default();
+        self.list("re_", Among::ChildrenOf(id), None)
     }
 
     /// Returns the objects of a kind, the newest first.
     pub(super) fn all(&self, kind: &str) -> impl Iterator<Item = &Value> {
-        self.objects
-            .range(kind.to_owned()..format!("{kind}~"))
-            .rev()
-            .map(|(_, object)| object)
+        self.list(kind, Among::All, None)
+    }
+
+    /// The newest first, and only those that are older than the object `after`.
+    fn list(
+        &self,
+        kind: &str,
+        among: Among<'_>,
+        after: Option<&String>,
+    ) -> Box<dyn Iterator<Item = &Value> + '_> {
+        let first = kind.to_owned();
+        let last = format!("{kind}~");
+        let end = after.map_or(&last, |id| id.clamp(&first, &last)).clone();
+        let get = move |id: &String| self.objects.get(id);
+        match among {
+            Among::All => Box::new(self.objects.range(first..end).rev().map(|(_, one)| one)),
+            Among::Waiting => Box::new(self.waiting.range(first..end).rev().filter_map(get)),
+            Among::ChildrenOf(parent) => {
+                let range = (parent.to_owned(), first)..(parent.to_owned(), end);
+                let ids = self.children.range(range).rev().map(|(_, id)| id);
+                Box::new(ids.filter_map(get))
+            }
+        }
     }
 
     /// Returns a page of a list in Stripe's JSON.
     pub(super) fn page(
         &self,
         kind: &str,
+        among: Among<'_>,
         query: &Form,
         is_wanted: impl Fn(&Value) -> bool,
     ) -> Value {
@@ -342,11 +382,10 @@ impl Store {
             .unwrap_or(10_usize)
             .clamp(1, 100);
         let after = query.get("starting_after").or(query.get("page"));
-        let is_after =
-            |object: &&Value| after.is_none_or(|after| object["id"].as_str() < Some(after));
+        let since = query.get("created[gte]").and_then(|time| time.parse().ok());
         let mut data: Vec<&Value> = self
-            .all(kind)
-            .filter(is_after)
+            .list(kind, among, after)
+            .take_while(|object| object["created"].as_i64() >= since)
             .filter(|object| is_wanted(object))
             .take(limit + 1)
             .collect();

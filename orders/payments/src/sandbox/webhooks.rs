@@ -2,6 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
+use futures_util::{StreamExt, stream};
 use http::Method;
 use serde_json::{Value, json};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
@@ -14,6 +15,10 @@ use crate::{http::Client, stripe::signature::sign};
 /// Events that wait for delivery. The provider drops further ones, and the shop finds these
 /// payments without them.
 const QUEUE: usize = 10_000;
+
+/// Stripe does not wait for one event before it sends the next. This is enough for 250 payments a
+/// second if the shop needs a second for each.
+const MAX_CONCURRENCY: usize = 256;
 
 /// Attempts for each event and receiver. The pause doubles after each.
 const ATTEMPTS: u32 = 5;
@@ -116,11 +121,14 @@ impl Webhooks {
 }
 
 async fn run(receivers: Vec<Client>, mut events: mpsc::Receiver<Event>) {
-    while let Some(event) = events.recv().await {
-        for receiver in &receivers {
-            deliver(receiver, &event.secret, &event.body).await;
-        }
-    }
+    let receivers = &receivers;
+    stream::poll_fn(|context| events.poll_recv(context))
+        .for_each_concurrent(MAX_CONCURRENCY, |event| async move {
+            for receiver in receivers {
+                deliver(receiver, &event.secret, &event.body).await;
+            }
+        })
+        .await;
 }
 
 async fn deliver(receiver: &Client, secret: &[u8], event: &str) {
