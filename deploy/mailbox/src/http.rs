@@ -65,7 +65,7 @@ async fn list(
     State(messages): State<Messages>,
     StrictQuery(query): StrictQuery<ListQuery>,
 ) -> Json<serde_json::Value> {
-    Json(json!({"items": messages.list(query.to.as_deref())}))
+    Json(json!({"items": messages.list(query.to.as_deref()), "received": messages.received()}))
 }
 
 async fn page(

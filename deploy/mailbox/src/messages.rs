@@ -2,7 +2,7 @@
 
 use std::{
     collections::VecDeque,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
 use mail_parser::MessageParser;
@@ -26,15 +26,32 @@ pub struct Message {
     pub at: OffsetDateTime,
 }
 
-/// The last messages, newest first. Cheap to clone.
+#[derive(Default)]
+struct Inbox {
+    /// Newest first.
+    last: VecDeque<Message>,
+    received: u64,
+}
+
+/// Cheap to clone.
 #[derive(Clone, Default)]
-pub(crate) struct Messages(Arc<Mutex<VecDeque<Message>>>);
+pub(crate) struct Messages(Arc<Mutex<Inbox>>);
 
 impl Messages {
     pub(crate) fn add(&self, message: Message) {
-        let mut messages = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        messages.push_front(message);
-        messages.truncate(MAX_MESSAGES);
+        let mut inbox = self.inbox();
+        inbox.last.push_front(message);
+        inbox.last.truncate(MAX_MESSAGES);
+        inbox.received += 1;
+    }
+
+    /// The number of messages since the start, with those that are not kept.
+    pub(crate) fn received(&self) -> u64 {
+        self.inbox().received
+    }
+
+    fn inbox(&self) -> MutexGuard<'_, Inbox> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Adds an e-mail for each recipient of its envelope. Returns false if it is not an e-mail.
@@ -61,8 +78,8 @@ impl Messages {
 
     /// Returns the messages to one address, or all of them.
     pub(crate) fn list(&self, to: Option<&str>) -> Vec<Message> {
-        let messages = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        messages
+        self.inbox()
+            .last
             .iter()
             .filter(|message| to.is_none_or(|to| message.to.eq_ignore_ascii_case(to)))
             .cloned()

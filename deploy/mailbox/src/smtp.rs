@@ -24,8 +24,9 @@ const MAX_LINE_BYTES: u64 = 64 * 1024;
 /// RFC 5321 section 4.5.3.1.8 requires at least 100.
 const MAX_RECIPIENTS: usize = 100;
 
-/// Together with the size limit of an e-mail, this limits the memory of open connections to 64 MiB.
-const MAX_CONNECTIONS: usize = 64;
+/// Enough for five regions with a hundred each. Together with the size limit of an e-mail, this
+/// limits the memory of open connections to 512 MiB.
+const MAX_CONNECTIONS: usize = 512;
 
 /// Time limit for the next line of a client.
 const IDLE_LIMIT: Duration = Duration::from_secs(60);

@@ -5,6 +5,7 @@
 use std::{
     io::{BufRead, BufReader, Write},
     net::{SocketAddr, TcpStream},
+    time::Duration,
 };
 
 use mailbox::Message;
@@ -13,6 +14,9 @@ use storefront_service::Listeners;
 use test_support::Client;
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
+
+/// Shorter than the minute after which the mailbox closes an idle connection, and so has room.
+const GREETING_TIMEOUT: Duration = Duration::from_secs(30);
 
 #[derive(Deserialize)]
 struct List {
@@ -60,7 +64,7 @@ fn talk(address: SocketAddr, parts: &[&str]) -> Vec<String> {
     let mut reply = || replies.find(|line| line.as_bytes()[3] == b' ').unwrap()[..3].to_owned();
     let mut codes = vec![reply()];
     for part in parts {
-        write!(stream, "{part}\r\n").unwrap();
+        stream.write_all(format!("{part}\r\n").as_bytes()).unwrap();
         codes.push(reply());
     }
     codes
@@ -100,6 +104,30 @@ async fn an_email_arrives_once_for_each_recipient() {
     assert_eq!(subject, "Grüße");
     assert_eq!(text.trim_end(), ".dots\nend");
     assert_eq!(messages[0].html, None);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn three_busy_regions_are_served_and_each_email_is_counted() {
+    let running = Running::start().await;
+    let smtp = running.smtp;
+    let send = move || {
+        let _open = Vec::from_iter((0..300).map(|_| {
+            let stream = TcpStream::connect(smtp).unwrap();
+            stream.set_read_timeout(Some(GREETING_TIMEOUT)).unwrap();
+            stream.peek(&mut [0]).expect("a greeting");
+            stream
+        }));
+        let email = [
+            &["MAIL FROM:<shop@example.org>"][..],
+            &["RCPT TO:<ada@example.org>"; 100],
+            &["DATA", "Subject: Hello\r\n\r\nAda\r\n."],
+        ];
+        talk(smtp, &email.concat().repeat(6))
+    };
+    tokio::task::spawn_blocking(send).await.unwrap();
+    let list = running.http.read("/v1/messages").await;
+    assert_eq!(list["received"], 600);
+    assert_eq!(list["items"].as_array().unwrap().len(), 500);
 }
 
 #[tokio::test(flavor = "multi_thread")]
