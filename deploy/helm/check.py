@@ -54,6 +54,7 @@ VARIANTS = {
     "defaults": [],
     "everything": [EVERYTHING],
     "managed servers": [MANAGED],
+    "five million orders": ["five-million-orders.yaml"],
     "K3s": ["k3s.yaml"],
     "without certificates": ["k3s.yaml", {"certificates": {"enabled": False}}],
     "own certificates": [{"certificates": {"create": False}}],

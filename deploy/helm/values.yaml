@@ -95,7 +95,7 @@ inventory:
   storage: {size: 20Gi, storageClassName: null}
   resources: {requests: {cpu: "1", memory: 512Mi}, limits: {memory: 4Gi}}
   # With more memory, a node refuses new reservations. Set it to about 40 % of the memory limit, because a node that installs a snapshot
-  # has its state in memory twice
+  # has its state in memory twice. This value carries 500,000 orders a day below the alert at 75 %; five-million-orders.yaml has more
   maxMemoryBytes: "1600000000"
 
 postgres:

@@ -25,6 +25,8 @@ tests:
       - {series: 'inventory_applied_index{region="us"}', values: 0+999x300}
       - {series: 'inventory_alarm{region="eu", alarm="no_space"}', values: 0x300}
       - {series: 'inventory_disk_free_bytes{region="eu"}', values: 100000000000-1000x300}
+      - {series: 'inventory_memory_bytes{region="eu"}', values: 740x300}
+      - {series: 'inventory_memory_max_bytes{region="eu"}', values: 1000x300}
       - {series: 'inventory_alarm{region="eu", alarm="clock_skew"}', values: 0x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="2"}', values: -20x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="removed"}', values: -2000x300}
@@ -116,6 +118,8 @@ tests:
       - {series: 'inventory_applied_index{region="us"}', values: 0+900x300}
       - {series: 'inventory_alarm{region="eu", alarm="no_space"}', values: 1x300}
       - {series: 'inventory_disk_free_bytes{region="eu"}', values: 100000000000-100000000x300}
+      - {series: 'inventory_memory_bytes{region="eu"}', values: 760x300}
+      - {series: 'inventory_memory_max_bytes{region="eu"}', values: 1000x300}
       - {series: 'inventory_alarm{region="eu", alarm="clock_skew"}', values: 1x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="2"}', values: -2000x300}
       - {series: 'tls_certificate_not_after_seconds{region="eu", service="orders"}', values: 86400x300}
@@ -152,6 +156,7 @@ tests:
           - {labels: '{alertname="InventoryDiskFull"}', value: 1}
           - {labels: '{alertname="InventoryHasNoLeader"}', value: 1}
           - {labels: '{alertname="InventoryLeaderChangesOften"}', value: 1}
+          - {labels: '{alertname="InventoryMemoryFillsUp"}', value: 1}
           - {labels: '{alertname="InventoryNodeLags"}', value: 1}
           - {labels: '{alertname="InventoryNotReconciled"}', value: 1}
           - {labels: '{alertname="JobFailing"}', value: 1}

@@ -116,6 +116,13 @@ groups:
         annotations:
           summary: "The disk of the inventory node in {{ $labels.region }} will be full within two days"
           runbook_url: docs/runbooks/disk-full.md
+      - alert: InventoryMemoryFillsUp
+        expr: inventory_memory_bytes / inventory_memory_max_bytes > 0.75
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The inventory node in {{ $labels.region }} uses {{ $value | humanizePercentage }} of the memory at which it refuses reservations"
+          runbook_url: docs/runbooks/disk-full.md
       - alert: ClockWrong
         # The first metric keeps its last value after a node is removed.
         expr: abs(inventory_peer_clock_ahead_ms) > 1000 and on (instance) inventory_alarm{alarm="clock_skew"} == 1

@@ -222,6 +222,7 @@ impl Monitor {
         metrics::gauge!("inventory_disk_free_bytes").set(free as f64);
         metrics::gauge!("inventory_data_bytes").set(data as f64);
         metrics::gauge!("inventory_memory_bytes").set(memory as f64);
+        metrics::gauge!("inventory_memory_max_bytes").set(max_memory as f64);
         let is_near = |used: u64, limit: u64| limit > 0 && used > limit / 100 * WARNING_PERCENT;
         let warning = if is_near(memory, max_memory) {
             Some(format!(
