@@ -53,6 +53,16 @@ impl BenchTopology {
         })
     }
 
+    /// Keeps the data and the logs after the end. Returns their folder.
+    pub(super) fn keep(&mut self) -> PathBuf {
+        self.is_kept = true;
+        folder(&self.name)
+    }
+
+    pub(super) fn topology_file(&self) -> PathBuf {
+        folder(&self.name).join("topology.json")
+    }
+
     /// Imports product files. Without any, the shop gets the demo products.
     pub(super) fn import(&self, files: &[PathBuf]) -> anyhow::Result<()> {
         seed(&self.supervisor, files, PROFILE)

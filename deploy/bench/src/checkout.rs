@@ -11,7 +11,7 @@ mod backlog;
 mod burst;
 mod in_browser;
 pub(super) mod processor;
-mod request;
+pub(super) mod request;
 pub(super) mod shoppers;
 
 use std::{rc::Rc, time::Duration};

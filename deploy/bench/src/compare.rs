@@ -80,6 +80,7 @@ pub(super) fn run(args: &BenchArgs, older: &Programs, today: &Programs) -> anyho
         for is_today in order {
             let programs = if is_today { today } else { older };
             let results = measure(args, 1, programs)?;
+            results.check()?;
             for (name, value) in values(&results.measured, &results.figures) {
                 let pair = pairs.entry(name).or_default();
                 if is_today {

@@ -1,7 +1,7 @@
 //! `cargo deploy bench edge` and related benchmarks: our edge compared with nginx and Varnish. All
 //! servers are private instances.
 
-mod background_server;
+pub(super) mod background_server;
 mod cold;
 mod h2load;
 mod hits;

@@ -22,6 +22,7 @@ mod lamp_shop;
 mod large_shop;
 mod links;
 mod nodes;
+mod orders;
 mod pace;
 mod pages;
 mod purchases;
@@ -34,10 +35,10 @@ mod shared;
 mod table;
 mod wire;
 
-use std::{collections::BTreeSet, process::ExitCode, time::Duration};
+use std::{collections::BTreeSet, path::PathBuf, process::ExitCode, time::Duration};
 
 use anyhow::ensure;
-use chaos::experiment::length;
+use chaos::experiment::{length, time};
 use clap::{Parser, ValueEnum};
 use deploy::{Programs, Spec, target_directory};
 use indicatif::{ProgressBar, ProgressStyle};
@@ -71,6 +72,9 @@ pub(crate) enum Group {
     EdgeCold,
     /// Whole checkouts through an edge, with and without PostgreSQL
     Checkout,
+    /// Orders that are paid, invoiced, confirmed and shipped, until the queues are empty; runs only
+    /// by name
+    Orders,
     /// Time until the first visitor of each kind of page sees it, in regions with real distances;
     /// runs only by name
     Pages,
@@ -107,8 +111,8 @@ struct BenchArgs {
     /// Number of rounds; the results are their medians
     #[arg(long, default_value_t = 5, value_parser = clap::value_parser!(u32).range(1..=100))]
     rounds: u32,
-    /// Duration of a round, such as 10s or 1m
-    #[arg(long = "for", value_name = "TIME", default_value = "5s", value_parser = whole_seconds)]
+    /// Duration of a round, such as 10s or 1m. `orders` has one round, by default of 1m
+    #[arg(long = "for", value_name = "TIME", default_value = "5s", default_value_if("only", "orders", "1m"), value_parser = whole_seconds)]
     seconds: u64,
     /// Number of orders for `audit`, `restart`, `retention`, and `dashboard`, whose default is 2000000
     #[arg(long, default_value_t = 1_000_000, default_value_if("only", "dashboard", "2000000"), value_parser = clap::value_parser!(u64).range(1..=100_000_000))]
@@ -135,9 +139,15 @@ struct BenchArgs {
     /// Parts of `checkout` to run, separated by commas; the default is all but `browser`
     #[arg(long, value_enum, value_delimiter = ',')]
     parts: Vec<checkout::Part>,
-    /// Checkouts a second in the part `latency`
-    #[arg(long, default_value_t = 500, value_parser = clap::value_parser!(u32).range(1..=100_000))]
+    /// Checkouts a second in the part `latency`, and in `orders`, whose default is 58
+    #[arg(long, default_value_t = 500, default_value_if("only", "orders", "58"), value_parser = clap::value_parser!(u32).range(1..=100_000))]
     rate: u32,
+    /// Duration of the tenfold load that follows the round of `orders`; 0s leaves it out
+    #[arg(long, value_name = "TIME", default_value = "10s", value_parser = time)]
+    burst: Duration,
+    /// Measure the program `storefront` in this folder, instead of building one
+    #[arg(long, value_name = "FOLDER")]
+    programs: Option<PathBuf>,
     #[arg(long, value_enum, default_value_t = Output::Table)]
     output: Output,
     /// Use the programs of `cargo build`, to test the benchmark itself
@@ -197,7 +207,7 @@ fn run(args: &BenchArgs) -> anyhow::Result<()> {
     }
     // Use stderr, because programs may read the results from stdout.
     results.notes.iter().for_each(|note| eprintln!("{note}"));
-    Ok(())
+    results.check()
 }
 
 /// Runs all benchmarks that the arguments name, with these programs.
@@ -215,6 +225,7 @@ fn measure<'a>(args: &'a BenchArgs, rounds: u32, programs: &Programs) -> anyhow:
         measured: Vec::new(),
         figures: Vec::new(),
         notes: Vec::new(),
+        failures: Vec::new(),
     };
     for group in args.groups() {
         match group {
@@ -224,6 +235,7 @@ fn measure<'a>(args: &'a BenchArgs, rounds: u32, programs: &Programs) -> anyhow:
             Group::Audit => runtime.block_on(audited_nodes(programs, &mut bench))?,
             Group::Edge => edge::run(programs, &runtime, &mut bench)?,
             Group::Checkout => checkout::run(programs, &runtime, &mut bench)?,
+            Group::Orders => orders::run(programs, &runtime, &mut bench)?,
             Group::Pages => pages::run(programs, &runtime, &mut bench)?,
             Group::Regions => regions::run(programs, &runtime, &mut bench)?,
             Group::Idle => idle::run(programs, &runtime, &mut bench)?,
@@ -252,9 +264,16 @@ struct Bench<'a> {
     figures: Vec<Figure>,
     /// Comparisons for people.
     notes: Vec<String>,
+    /// They fail the command after it has printed the results.
+    failures: Vec<String>,
 }
 
 impl Bench<'_> {
+    fn check(&self) -> anyhow::Result<()> {
+        ensure!(self.failures.is_empty(), "{}", self.failures.join("\n"));
+        Ok(())
+    }
+
     /// Runs the rounds of one benchmark with new callers for each, and stores the medians.
     async fn measure<C>(
         &mut self,
@@ -387,6 +406,10 @@ impl BenchArgs {
                 }
                 Group::Audit => names.extend(["inventory-raft", "orders", "chaos"]),
                 Group::Edge | Group::Checkout => names.extend(Spec::one_store()?.programs()),
+                Group::Orders => {
+                    names.extend(orders::spec()?.programs());
+                    names.extend(["chaos"])
+                }
                 Group::Pages | Group::Regions | Group::Idle => {
                     names.extend(Spec::read(None)?.with_wan().programs())
                 }
@@ -403,11 +426,12 @@ impl BenchArgs {
 
     /// Builds only the programs that the groups need.
     fn programs(&self) -> anyhow::Result<Programs> {
-        if self.unoptimised {
-            return Ok(Programs::built(false));
-        }
         let names: Vec<&str> = self.program_names()?.into_iter().collect();
-        Programs::build(&names, true)
+        match &self.programs {
+            Some(folder) => Programs::linked_to(folder, &names),
+            None if self.unoptimised => Ok(Programs::built(false)),
+            None => Programs::build(&names, true),
+        }
     }
 }
 

@@ -49,6 +49,20 @@ impl Programs {
         provide(names, &[], release)
     }
 
+    /// Uses the program `storefront` in `folder` for these programs. Writes nothing there.
+    pub fn linked_to(folder: &Path, names: &[&str]) -> anyhow::Result<Self> {
+        let file = folder.join(WHOLE_SHOP);
+        let whole_shop = file.canonicalize();
+        let whole_shop = whole_shop.with_context(|| format!("cannot find {}", file.display()))?;
+        let programs = Self {
+            directory: home().join("linked"),
+        };
+        for name in names {
+            replace(&programs.path(name), |new| symlink(&whole_shop, new))?;
+        }
+        Ok(programs)
+    }
+
     /// Builds the programs that the first order does not need. Prints only errors, so that the
     /// address of the open shop stays on the screen.
     pub(crate) fn build_late(release: bool) -> anyhow::Result<Self> {

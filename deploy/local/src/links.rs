@@ -53,7 +53,7 @@ pub(crate) struct Links<'a> {
 
 impl<'a> Links<'a> {
     pub(crate) fn new(spec: &'a Spec, mut ports: Ports) -> anyhow::Result<Self> {
-        let control = if spec.has_links() {
+        let control = if spec.has_fault_proxy() {
             Some(ports.take(NAME)?)
         } else {
             None
@@ -75,8 +75,15 @@ impl<'a> Links<'a> {
         purpose: &str,
         port: u16,
     ) -> anyhow::Result<u16> {
-        let Some(control) = self.control else {
+        let stand_ins = &self.spec.stand_in_round_trips;
+        let to_stand_in = stand_ins.get(to.name).or(stand_ins.get(from.name));
+        let is_linked = self.spec.has_links() || to_stand_in.is_some();
+        let Some(control) = self.control.filter(|_| is_linked) else {
             return Ok(port);
+        };
+        let round_trip_ms = match to_stand_in {
+            Some(round_trip) => round_trip.as_millis().try_into()?,
+            None => self.spec.round_trip_ms(from.region, to.region),
         };
         let separator = if purpose.is_empty() { "" } else { ":" };
         let name = format!("{}>{}{separator}{purpose}", from.name, to.name);
@@ -91,7 +98,7 @@ impl<'a> Links<'a> {
             address: at(address),
             target: at(port),
             control: at(control),
-            round_trip_ms: self.spec.round_trip_ms(from.region, to.region),
+            round_trip_ms,
         };
         self.links.borrow_mut().entry(name).or_insert(link);
         Ok(address)

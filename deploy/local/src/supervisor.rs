@@ -2,6 +2,7 @@
 
 mod growth;
 mod layout;
+mod statements;
 
 use std::{
     collections::BTreeMap,
@@ -186,6 +187,9 @@ impl Supervisor {
         let is_new = servers.clone().all(|server| Member::of(server).is_new());
         let new_primary = servers.next().filter(|_| is_new);
         let (members, standbys) = self.start_primary(!found.is_created)?;
+        if layout.spec.counts_statements {
+            self.load_statement_counts()?;
+        }
         if !found.is_created {
             // Before any service can store something.
             nodes.drain(..).try_for_each(Starting::wait)?;

@@ -4,6 +4,7 @@ use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
     sync::Arc,
+    time::Duration,
 };
 
 use deploy_api::{NO_REGION, ProcessKind};
@@ -99,6 +100,12 @@ pub struct Spec {
     /// The settings of a real shop. `None` for the demo.
     #[serde(skip)]
     pub(crate) settings: Option<Arc<Settings>>,
+    /// Round trips between the shop and a stand-in for another party, by the name of its process.
+    #[serde(skip)]
+    pub(crate) stand_in_round_trips: BTreeMap<String, Duration>,
+    /// PostgreSQL loads `pg_stat_statements`.
+    #[serde(skip)]
+    pub(crate) counts_statements: bool,
 }
 
 #[derive(Clone, Debug, Deserialize)]
@@ -205,6 +212,24 @@ impl Spec {
         }
     }
 
+    /// Delays the connections to and from `mailbox` or `payment-sandbox`. No other connection
+    /// passes through the fault proxy for that, so it takes little CPU time.
+    #[must_use]
+    pub fn with_round_trip_to(mut self, stand_in: &str, round_trip: Duration) -> Self {
+        self.stand_in_round_trips
+            .insert(stand_in.to_owned(), round_trip);
+        self
+    }
+
+    /// Enables [`crate::Supervisor::statements`], for a PostgreSQL without standbys.
+    #[must_use]
+    pub fn with_statement_counts(self) -> Self {
+        Self {
+            counts_statements: true,
+            ..self
+        }
+    }
+
     /// Enables disk and clock faults of the inventory.
     #[must_use]
     pub fn with_fault_points(self) -> Self {
@@ -255,10 +280,15 @@ impl Spec {
     /// The programs that the first order needs.
     pub(crate) fn first_programs(&self) -> Vec<&'static str> {
         let mut names = vec!["catalog", "inventory-raft", "orders", "storefront-edge"];
-        names.extend(self.has_links().then_some("fault-proxy"));
+        names.extend(self.has_fault_proxy().then_some("fault-proxy"));
         names
     }
 
+    pub(crate) fn has_fault_proxy(&self) -> bool {
+        self.has_links() || !self.stand_in_round_trips.is_empty()
+    }
+
+    /// True if all connections pass through the fault proxy.
     pub(crate) fn has_links(&self) -> bool {
         self.links || !self.wan.is_empty()
     }

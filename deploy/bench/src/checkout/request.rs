@@ -9,7 +9,7 @@ use uuid::Uuid;
 use crate::wire::Wire;
 
 /// Pause before a client repeats a request, unless the response has `Retry-After`.
-pub(super) const PAUSE: Duration = Duration::from_secs(1);
+pub(crate) const PAUSE: Duration = Duration::from_secs(1);
 
 const ADDRESS: &str = r#"{"delivery_address":{"name":"Ada","line1":"1 Main St","city":"Berlin","postal_code":"10115","country":"DE"}}"#;
 
@@ -36,7 +36,7 @@ pub(super) async fn check_out(
         let _ = write!(headers, "Waiting-Ticket: {ticket}\r\n");
     }
     let (status, body) = wire
-        .exchange(&post(paths::CHECKOUT, token, &headers, ADDRESS))
+        .exchange(&post(paths::CHECKOUT, Some(token), &headers, ADDRESS))
         .await?;
     let refusal = if status < 300 {
         String::new()
@@ -56,15 +56,17 @@ pub(super) async fn check_out(
 }
 
 /// The ticket in a `waiting-line` problem.
-fn ticket_of(refusal: &str) -> Option<String> {
+pub(crate) fn ticket_of(refusal: &str) -> Option<String> {
     let problem: Problem = serde_json::from_str(refusal).ok()?;
     problem.members.get("ticket")?.as_str().map(str::to_owned)
 }
 
-/// A `POST` of a shopper. `headers` are further header lines.
-pub(super) fn post(path: &str, token: &str, headers: &str, body: &str) -> Vec<u8> {
+/// `headers` are further header lines.
+pub(crate) fn post(path: &str, token: Option<&str>, headers: &str, body: &str) -> Vec<u8> {
+    let session = token.map(|token| format!("Authorization: Bearer {token}\r\n"));
+    let session = session.unwrap_or_default();
     format!(
-        "POST {path} HTTP/1.1\r\nHost: bench\r\nAuthorization: Bearer {token}\r\n{headers}Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
+        "POST {path} HTTP/1.1\r\nHost: bench\r\n{session}{headers}Content-Type: application/json\r\nContent-Length: {}\r\n\r\n{body}",
         body.len()
     )
     .into_bytes()

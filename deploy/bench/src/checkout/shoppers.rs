@@ -145,7 +145,7 @@ impl Shoppers {
             let body = format!(r#"{{"sku":"{sku}","quantity":1}}"#);
             let (status, answer) = one
                 .wire
-                .exchange(&post(paths::CART_ADD, &one.token, "", &body))
+                .exchange(&post(paths::CART_ADD, Some(&one.token), "", &body))
                 .await?;
             ensure!(
                 status == 200,
@@ -190,7 +190,7 @@ pub(super) async fn retry(
 }
 
 /// The first variants of many products.
-async fn skus(edge: &str) -> anyhow::Result<Vec<Sku>> {
+pub(crate) async fn skus(edge: &str) -> anyhow::Result<Vec<Sku>> {
     let mut wire = Wire::open(edge).await?;
     let mut skus = Vec::new();
     let mut cursor = String::new();

@@ -1,4 +1,5 @@
-//! An HTTP/1.1 server on a thread of this process. It is the origin of a measured edge.
+//! An HTTP/1.1 server on a thread of this process. It is the origin of a measured edge, or a
+//! webhook.
 
 use std::{convert::Infallible, future::Future, net::SocketAddr, thread, time::Duration};
 
@@ -14,17 +15,17 @@ use tokio::{
     task::LocalSet,
 };
 
-pub(super) type Answer = Response<UnsyncBoxBody<Bytes, Infallible>>;
+pub(crate) type Answer = Response<UnsyncBoxBody<Bytes, Infallible>>;
 
 /// A running server. It stops on drop.
 #[derive(Debug)]
-pub(super) struct BackgroundServer {
-    pub(super) address: SocketAddr,
+pub(crate) struct BackgroundServer {
+    pub(crate) address: SocketAddr,
     _running: oneshot::Sender<Infallible>,
 }
 
 impl BackgroundServer {
-    pub(super) fn start<A, F>(answer: A) -> anyhow::Result<Self>
+    pub(crate) fn start<A, F>(answer: A) -> anyhow::Result<Self>
     where
         A: Fn(Request<Incoming>) -> F + Clone + Send + 'static,
         F: Future<Output = Answer> + 'static,

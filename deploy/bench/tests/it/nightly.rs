@@ -79,3 +79,17 @@ fn guests_buy_from_a_seller_by_card() {
     ]);
     assert!(figure(&figures, "checkouts") > 0.0);
 }
+
+/// The benchmark itself fails if an effect is missing or duplicated, or if the audit disagrees.
+#[test]
+fn orders_are_complete_after_a_burst() {
+    let figures = figures(&["orders", "--rate", "2", "--for", "10s", "--burst", "2s"]);
+    assert!(figure(&figures, "confirmations") >= 60.0, "{figures:?}");
+    assert!(figure(&figures, "restocks") >= 3.0, "{figures:?}");
+    assert!(figure(&figures, "statements of an order") > 10.0);
+    assert!(figure(&figures, "time to recover") >= 0.0);
+    assert!(
+        figure(&figures, "p50 from the first item") >= 400.0,
+        "the provider is not slow: {figures:?}"
+    );
+}
