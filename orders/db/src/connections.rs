@@ -4,7 +4,6 @@
 use std::time::Duration;
 
 use futures_util::{
-    TryStreamExt,
     future::{BoxFuture, try_join_all},
     stream::BoxStream,
 };
@@ -13,13 +12,12 @@ use sqlx::{
     pool::PoolConnectionMetadata,
     postgres::{PgConnectOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
 };
-use sqlx_core::try_stream;
 use storefront_service::database::{
-    Held, Pool, ReturnLimit, Session, pool_options, refuse_standby,
+    Held, Pool, ReturnLimit, Session, Transaction, pool_options, refuse_standby,
 };
 use tokio::time::timeout;
 
-use crate::{DEADLINE, priority::is_after_sale, warm_pool::WarmPool};
+use crate::{DEADLINE, priority::is_after_sale};
 
 /// Connections of one instance. Few are enough, because the batcher combines concurrent requests.
 /// With one instance in each of three regions, most of PostgreSQL's 300 connections remain free for
@@ -34,6 +32,10 @@ const WARM_CONNECTIONS: u32 = 8;
 
 /// Fewer than [`WARM_CONNECTIONS`], so that a transaction needs no new one.
 const REHEARSED_CONNECTIONS: u32 = 6;
+
+/// After this time without a statement, a connection goes through the checks of the pool. Far from the
+/// primary, they cost a shopper two round trips.
+const WARM_FOR: Duration = Duration::from_secs(30);
 
 /// A connection that was idle for less than this needs no question before its next use. Otherwise,
 /// these questions would be a third of all round trips.
@@ -56,8 +58,8 @@ const RETURN: ReturnLimit = ReturnLimit {
 /// Cheap to clone. Clones share the connections.
 #[derive(Clone, Debug)]
 pub struct Connections {
-    sale: WarmPool,
-    after_sale: WarmPool,
+    sale: Pool,
+    after_sale: Pool,
 }
 
 impl Connections {
@@ -68,12 +70,12 @@ impl Connections {
             .before_acquire(|connection, metadata| Box::pin(is_usable(connection, metadata)));
         let [sale, after_sale] = [MAX_CONNECTIONS, AFTER_SALE_CONNECTIONS].map(|most| {
             let pool = pool.clone().max_connections(most);
-            WarmPool::new(Pool::new(pool.connect_lazy_with(options.clone()), RETURN))
+            Pool::new(pool.connect_lazy_with(options.clone()), RETURN).warm_for(WARM_FOR)
         });
         Self { sale, after_sale }
     }
 
-    fn pool(&self) -> &WarmPool {
+    fn pool(&self) -> &Pool {
         if is_after_sale() {
             &self.after_sale
         } else {
@@ -81,7 +83,11 @@ impl Connections {
         }
     }
 
-    /// Takes a connection for several statements, such as a transaction.
+    pub async fn begin(&self) -> Result<Transaction, Error> {
+        self.pool().begin().await
+    }
+
+    /// Takes a connection for several statements. Its return costs a check.
     pub async fn acquire(&self) -> Result<Held, Error> {
         self.pool().acquire().await
     }
@@ -94,7 +100,7 @@ impl Connections {
     /// Returns a connection without the checks that follow its drop. All of its statements must have
     /// succeeded, and none may have begun a transaction.
     pub fn keep_warm(&self, held: Held) {
-        self.pool().keep(held);
+        self.pool().keep_warm(held);
     }
 
     /// Opens connections in the background. From another continent, a new one takes longer than a
@@ -102,8 +108,8 @@ impl Connections {
     pub fn warm_up(&self) {
         for pool in [&self.sale, &self.after_sale] {
             for _ in 0..WARM_CONNECTIONS {
-                let pool = pool.pool.clone();
-                tokio::spawn(async move { pool.acquire().await });
+                let pool = pool.clone();
+                tokio::spawn(async move { pool.acquire_checked().await });
             }
         }
     }
@@ -143,7 +149,7 @@ async fn is_usable(
     }
 }
 
-/// Runs each statement on its own connection, so none may begin a transaction.
+/// Runs each statement on its own connection.
 impl<'p> Executor<'p> for &'_ Connections {
     type Database = Postgres;
 
@@ -154,30 +160,14 @@ impl<'p> Executor<'p> for &'_ Connections {
     where
         E: 'q + Execute<'q, Postgres>,
     {
-        let pool = self.pool().clone();
-        Box::pin(try_stream! {
-            let mut held = pool.acquire_warm().await?;
-            let mut rows = held.fetch_many(query);
-            while let Some(row) = rows.try_next().await? {
-                r#yield!(row);
-            }
-            drop(rows);
-            pool.keep(held);
-            Ok(())
-        })
+        self.pool().fetch_many(query)
     }
 
     fn fetch_optional<'e, 'q: 'e, E>(self, query: E) -> BoxFuture<'e, Result<Option<PgRow>, Error>>
     where
         E: 'q + Execute<'q, Postgres>,
     {
-        let pool = self.pool().clone();
-        Box::pin(async move {
-            let mut held = pool.acquire_warm().await?;
-            let row = held.fetch_optional(query).await?;
-            pool.keep(held);
-            Ok(row)
-        })
+        self.pool().fetch_optional(query)
     }
 
     fn prepare_with<'e>(
@@ -188,16 +178,14 @@ impl<'p> Executor<'p> for &'_ Connections {
     where
         'p: 'e,
     {
-        let pool = self.pool().clone();
-        Box::pin(async move { pool.acquire().await?.prepare_with(sql, parameters).await })
+        self.pool().prepare_with(sql, parameters)
     }
 
     fn describe<'e>(self, sql: SqlStr) -> BoxFuture<'e, Result<Describe<Postgres>, Error>>
     where
         'p: 'e,
     {
-        let pool = self.pool().clone();
-        Box::pin(async move { pool.acquire().await?.describe(sql).await })
+        self.pool().describe(sql)
     }
 }
 
@@ -295,7 +283,7 @@ mod tests {
         let of_others = storefront_service::database::pool(&url, "test", limits).unwrap();
         let Connections { sale, after_sale } =
             Connections::new(url.parse().unwrap(), Session::new([]));
-        for pool in [sale.pool.inner(), after_sale.pool.inner(), &of_others] {
+        for pool in [sale.inner(), after_sale.inner(), &of_others] {
             // The driver does not count these transactions.
             for (statements, reused) in [
                 ("begin; commit", 1),
@@ -308,6 +296,37 @@ mod tests {
                 assert_eq!(pool.num_idle(), reused, "{statements}");
             }
         }
+    }
+
+    #[tokio::test]
+    async fn only_a_statement_or_commit_that_succeeded_skips_the_check() {
+        let url = test_support::database("unchecked").await;
+        let connections = Connections::new(url.parse().unwrap(), Session::new([]));
+        let is_warm = || connections.busy() == 0;
+        let mut transaction = connections.begin().await.unwrap();
+        transaction.execute("select 1").await.unwrap();
+        transaction.commit().await.unwrap();
+        assert!(is_warm());
+        sqlx::query("select 1").execute(&connections).await.unwrap();
+        assert!(is_warm());
+
+        // The check runs in a task, which has had no turn when the count is read.
+        let checked = async || {
+            assert!(!is_warm());
+            test_support::until("the check", async || is_warm()).await;
+        };
+        drop(connections.begin().await.unwrap());
+        checked().await;
+        sqlx::query("begin").execute(&connections).await.unwrap();
+        checked().await;
+        connections.execute("select 1; begin").await.unwrap();
+        checked().await;
+        let failed = sqlx::query("select 1 / 0").execute(&connections).await;
+        assert!(failed.is_err());
+        checked().await;
+        let slow = sqlx::query("select pg_sleep(1.2)").execute(&connections);
+        assert!(timeout(MOMENT, slow).await.is_err());
+        checked().await;
     }
 
     /// After a failover, the address of the primary can lead to a server that only reads.

@@ -9,7 +9,7 @@ pub mod fault;
 mod months;
 mod priority;
 mod timeouts;
-mod warm_pool;
+mod wakeups;
 
 use std::{
     future::Future,
@@ -19,7 +19,7 @@ use std::{
 
 use sqlx::{ConnectOptions, migrate::MigrateError, postgres::PgConnectOptions};
 use storefront_service::{
-    database::{CONNECT_LIMIT, Session},
+    database::{CONNECT_LIMIT, Session, note_outage},
     in_database_span,
     jobs::Job,
 };
@@ -31,9 +31,11 @@ pub use batcher::{Batched, Batcher, Timing};
 pub use connections::Connections;
 pub use error::DatabaseError;
 pub use months::{keep_months_ahead, make_months};
-pub use priority::low_priority;
-pub use priority::{RunningCheckout, after_sale, give_way};
+#[expect(deprecated, reason = "released items keep their paths")]
+pub use priority::{RunningCheckout, give_way};
+pub use priority::{after_sale, low_priority};
 pub use timeouts::scaled;
+pub use wakeups::{Wakeup, wake_jobs};
 
 /// Longest time for a call, including the wait for a connection.
 const DEADLINE: Duration = Duration::from_millis(1_500);
@@ -187,7 +189,7 @@ pub async fn within<T>(
     });
     if has_opened {
         tracing::warn!("PostgreSQL does not answer; checkouts continue without it");
-        warm_pool::note_outage();
+        note_outage();
         OUTAGE.notify_waiters();
     }
     result

@@ -1,25 +1,8 @@
 //! Keeps the work after a sale out of the way of checkouts: it has its own connections to
-//! PostgreSQL, and pauses while many shoppers buy.
-
-use std::{
-    sync::atomic::{AtomicUsize, Ordering},
-    time::Duration,
-};
+//! PostgreSQL.
 
 use futures_util::{FutureExt, future::BoxFuture};
 use storefront_service::jobs::Job;
-use tokio::time::{Instant, sleep};
-
-/// With this many checkouts at once, they wait for each other. At 20 ms each, that is 400 a second.
-const RUSH_MIN_CHECKOUTS: usize = 8;
-
-/// Longest pause. So the work continues slowly, however long a sale takes.
-const LONGEST_PAUSE: Duration = Duration::from_secs(1);
-
-/// Interval at which paused work looks at the checkouts.
-const POLL_INTERVAL: Duration = Duration::from_millis(100);
-
-static CHECKOUTS: AtomicUsize = AtomicUsize::new(0);
 
 /// Who runs work after a sale.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -49,29 +32,23 @@ fn as_job<F: Future>(work: F) -> impl Future<Output = F::Output> {
     AFTER_SALE.scope(Caller::Job, work)
 }
 
-/// Counts a checkout until it is dropped.
+#[deprecated(note = "open checkouts slow no other work; remove its use")]
 pub struct RunningCheckout(());
 
+#[expect(deprecated, reason = "its own methods")]
 impl RunningCheckout {
     pub fn begin() -> Self {
-        CHECKOUTS.fetch_add(1, Ordering::Relaxed);
         Self(())
     }
 }
 
+#[expect(deprecated, reason = "its own methods")]
 impl Drop for RunningCheckout {
-    fn drop(&mut self) {
-        CHECKOUTS.fetch_sub(1, Ordering::Relaxed);
-    }
+    fn drop(&mut self) {}
 }
 
-/// Pauses during a rush. Call this before a batch of work, and never in a transaction.
-pub async fn give_way() {
-    let until = Instant::now() + LONGEST_PAUSE;
-    while CHECKOUTS.load(Ordering::Relaxed) >= RUSH_MIN_CHECKOUTS && Instant::now() < until {
-        sleep(POLL_INTERVAL).await;
-    }
-}
+#[deprecated(note = "it returns at once; remove the call")]
+pub async fn give_way() {}
 
 /// Like [`after_sale`], for a job. Its calls also have a longer deadline.
 pub fn low_priority<S, W>(work: impl Fn(S, Job) -> W) -> impl Fn(S, Job) -> BoxFuture<'static, ()>
@@ -83,7 +60,9 @@ where
 
 #[cfg(test)]
 mod tests {
-    use futures_util::FutureExt;
+    use std::time::Duration;
+
+    use tokio::time::sleep;
 
     use super::*;
 
@@ -96,16 +75,5 @@ mod tests {
         };
         let _alone = crate::tests::BREAKER_IN_USE.lock().await;
         as_job(crate::within(transaction)).await.unwrap();
-    }
-
-    #[tokio::test]
-    async fn work_pauses_during_a_rush_but_not_for_ever() {
-        let mut rush: Vec<_> = (0..RUSH_MIN_CHECKOUTS)
-            .map(|_| RunningCheckout::begin())
-            .collect();
-        assert!(give_way().now_or_never().is_none());
-        give_way().await;
-        rush.pop();
-        assert!(give_way().now_or_never().is_some());
     }
 }

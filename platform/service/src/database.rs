@@ -1,6 +1,8 @@
 //! The PostgreSQL of a service: connections, and the migrations of the schema.
 
 mod pool;
+mod statement;
+mod warm;
 
 use std::{fmt::Display, io, sync::Once, time::Duration};
 
@@ -13,6 +15,7 @@ use storefront_types::{Problem, ProblemType};
 
 use self::pool::RETURN_TIMEOUT;
 pub use self::pool::{Held, Pool, ReturnLimit, Transaction};
+pub use self::warm::note_outage;
 use crate::{ProblemResponse, Readiness};
 
 /// A connection that was idle for longer may be broken.

@@ -31,7 +31,7 @@ const BLOCK_MS: u32 = 2_000;
 
 const REDIS_TIMEOUT: Duration = Duration::from_secs(5);
 
-/// Time limit for each instance of `orders`, which lets a reader wait during a sale.
+/// Time limit for each instance of `orders`.
 const ORDERS_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A Redis that lost its data looks like one without news. So an idle reader asks `orders` too.

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, header};
 use orders_api::{ASKED_AT_HEADER, CheckoutRequest, Order, RESPOND_ASYNC};
-use orders_db::RunningCheckout;
 use orders_http::{client, idempotency_key};
 use storefront_service::{Context, ProblemResponse, StrictJson};
 use storefront_types::{IdempotencyKey, Problem};
@@ -48,7 +47,6 @@ pub(super) async fn checkout(
     checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
     let responds_async = prefers_async(&headers);
     checkouts.responds_async = responds_async;
-    let _running = RunningCheckout::begin();
     // The state of a checkout is large, and each wrapper would hold a copy.
     let mut result = Box::pin(checkouts.run(&owner, key, body)).await;
     if let Ok(Bought::Placed(order) | Bought::Accepted(order)) = &mut result {

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use http::StatusCode;
-use orders_db::RunningCheckout;
 use orders_http::Answer;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -32,7 +31,6 @@ pub(super) async fn purchase(
     let purchase = purchase
         .filter(|purchase| json!(purchase) == body)
         .ok_or_else(refused)?;
-    let _running = RunningCheckout::begin();
     let result = app.checkouts.with_context(context).run_forwarded(purchase);
     let result = Box::pin(result).await.ok_or_else(refused)?;
     Ok(private(StatusCode::OK, &result))

@@ -1,11 +1,13 @@
-//! A connection pool that limits the time for which a connection returns to it.
+//! The connection pool of every service. After a successful statement or commit, it reuses the
+//! connection without a check. After an error, a cancellation or a long pause, it asks the server.
 //!
 //! sqlx pings each returning connection, because a cancelled statement may still be running. This
 //! ping has no timeout and follows every hook of the pool. If the network drops all packets at that
-//! moment, the dead connection keeps its slot.
+//! moment, the dead connection would keep its slot, so this pool limits the time for a return.
 
 use std::{
     ops::{Deref, DerefMut},
+    sync::Arc,
     time::Duration,
 };
 
@@ -17,6 +19,15 @@ use sqlx::{
 };
 use sqlx_core::{transaction::TransactionManager, try_stream};
 use tokio::{runtime::Handle, time::timeout};
+
+use super::{
+    statement::Statement,
+    warm::{self, Warm, note_outage},
+};
+
+/// Longer than the pauses of an idle service's jobs. So these notice a restart of PostgreSQL, and
+/// not a request.
+const WARM_FOR: Duration = Duration::from_millis(2_500);
 
 /// Longest wait for a connection that returns to the pool. A service cancels its statements earlier.
 pub(super) const RETURN_TIMEOUT: Duration = Duration::from_secs(5);
@@ -35,6 +46,7 @@ pub struct ReturnLimit {
 pub struct Pool {
     inner: PgPool,
     limit: ReturnLimit,
+    warm: Option<Arc<Warm<Held>>>,
 }
 
 /// A connection that returns to the pool when this value is dropped.
@@ -47,8 +59,9 @@ pub struct Held {
 /// Rolls back when it is dropped without a commit.
 #[derive(Debug)]
 pub struct Transaction {
-    held: Held,
-    is_open: bool,
+    /// `None` only while a method ends the transaction.
+    held: Option<Held>,
+    pool: Pool,
 }
 
 impl From<PgPool> for Pool {
@@ -57,13 +70,21 @@ impl From<PgPool> for Pool {
             timeout: RETURN_TIMEOUT,
             metric: None,
         };
-        Self::new(inner, limit)
+        Self::new(inner, limit).warm_for(WARM_FOR)
     }
 }
 
 impl Pool {
+    /// Checks each connection after each use, unless [`Self::warm_for`] follows.
     pub fn new(inner: PgPool, limit: ReturnLimit) -> Self {
-        Self { inner, limit }
+        let warm = None;
+        Self { inner, limit, warm }
+    }
+
+    /// Reuses a connection unchecked for this long after a successful statement or commit.
+    pub fn warm_for(self, pause: Duration) -> Self {
+        let warm = Some(Arc::new(Warm::new(self.inner.clone(), pause)));
+        Self { warm, ..self }
     }
 
     /// For figures, migrations and listeners. Its connections return without a timeout.
@@ -71,11 +92,43 @@ impl Pool {
         &self.inner
     }
 
-    /// Takes a connection for several statements.
+    /// Takes a connection for several statements. Its return costs a check.
+    pub async fn acquire(&self) -> Result<Held, Error> {
+        self.take(false).await
+    }
+
+    /// Takes the connection that was used last. Return it with [`Self::keep_warm`].
+    pub async fn acquire_warm(&self) -> Result<Held, Error> {
+        self.take(true).await
+    }
+
+    /// Returns a connection without the checks that follow its drop. All of its statements must have
+    /// succeeded, and none may have left a transaction open.
+    pub fn keep_warm(&self, held: Held) {
+        if let Some(warm) = &self.warm {
+            warm.keep(held);
+        }
+    }
+
+    /// The connections that are in use, or still returning.
+    pub fn busy(&self) -> usize {
+        let warm = self.warm.as_ref().map_or(0, |warm| warm.count());
+        warm::taken(&self.inner).saturating_sub(warm)
+    }
+
+    fn take(&self, prefers_warm: bool) -> BoxFuture<'_, Result<Held, Error>> {
+        let checked = self.acquire_checked().boxed();
+        match &self.warm {
+            Some(warm) => warm.take(prefers_warm, checked).boxed(),
+            None => checked,
+        }
+    }
+
+    /// Takes no warm connection, and opens a new one if there is room.
     ///
     /// A new connection is completed even if the caller gives up. Otherwise, a busy service could
     /// never fill its pool again after an outage.
-    pub async fn acquire(&self) -> Result<Held, Error> {
+    pub async fn acquire_checked(&self) -> Result<Held, Error> {
         let limit = self.limit;
         let connection = self.inner.acquire();
         let held = tokio::spawn(async move {
@@ -88,32 +141,54 @@ impl Pool {
 
     pub async fn begin(&self) -> Result<Transaction, Error> {
         let mut transaction = Transaction {
-            held: self.acquire().await?,
-            is_open: true,
+            held: Some(self.acquire_warm().await?),
+            pool: self.clone(),
         };
-        PgTransactionManager::begin(&mut transaction, None).await?;
+        let begun = PgTransactionManager::begin(&mut transaction, None).await;
+        begun.inspect_err(suspect_the_others)?;
         Ok(transaction)
+    }
+}
+
+/// What has ended one session has probably ended all of them.
+fn suspect_the_others(error: &Error) {
+    let has_ended = match error {
+        Error::Io(_) | Error::Tls(_) | Error::Protocol(_) => true,
+        Error::Database(error) => error.code().is_some_and(|code| code.starts_with("57P")),
+        _ => false,
+    };
+    if has_ended {
+        note_outage();
     }
 }
 
 impl Transaction {
     pub async fn commit(mut self) -> Result<(), Error> {
+        let depth = PgTransactionManager::get_transaction_depth(&self);
         PgTransactionManager::commit(&mut self).await?;
-        self.is_open = false;
+        self.end(depth);
         Ok(())
     }
 
     pub async fn rollback(mut self) -> Result<(), Error> {
+        let depth = PgTransactionManager::get_transaction_depth(&self);
         PgTransactionManager::rollback(&mut self).await?;
-        self.is_open = false;
+        self.end(depth);
         Ok(())
+    }
+
+    /// The driver's count can be wrong, but at a depth of one it has sent `COMMIT` or `ROLLBACK`.
+    fn end(&mut self, depth: usize) {
+        if let Some(held) = self.held.take().filter(|_| depth == 1) {
+            self.pool.keep_warm(held);
+        }
     }
 }
 
 impl Drop for Transaction {
     fn drop(&mut self) {
-        if self.is_open {
-            PgTransactionManager::start_rollback(&mut self.held);
+        if let Some(held) = &mut self.held {
+            PgTransactionManager::start_rollback(held);
         }
     }
 }
@@ -156,13 +231,13 @@ impl Deref for Transaction {
     type Target = PgConnection;
 
     fn deref(&self) -> &PgConnection {
-        &self.held
+        self.held.as_ref().expect("the transaction is open")
     }
 }
 
 impl DerefMut for Transaction {
     fn deref_mut(&mut self) -> &mut PgConnection {
-        &mut self.held
+        self.held.as_mut().expect("the transaction is open")
     }
 }
 
@@ -179,10 +254,16 @@ impl<'p> Executor<'p> for &'_ Pool {
     {
         let pool = self.clone();
         Box::pin(try_stream! {
-            let mut held = pool.acquire().await?;
-            let mut rows = held.fetch_many(query);
-            while let Some(row) = rows.try_next().await? {
+            let statement = Statement::of(query)?;
+            let is_reusable = statement.begins_no_transaction();
+            let mut held = pool.acquire_warm().await?;
+            let mut rows = held.fetch_many(statement);
+            while let Some(row) = rows.try_next().await.inspect_err(suspect_the_others)? {
                 r#yield!(row);
+            }
+            drop(rows);
+            if is_reusable {
+                pool.keep_warm(held);
             }
             Ok(())
         })
@@ -193,7 +274,16 @@ impl<'p> Executor<'p> for &'_ Pool {
         E: 'q + Execute<'q, Postgres>,
     {
         let pool = self.clone();
-        async move { pool.acquire().await?.fetch_optional(query).await }.boxed()
+        Box::pin(async move {
+            let statement = Statement::of(query)?;
+            let is_reusable = statement.begins_no_transaction();
+            let mut held = pool.acquire_warm().await?;
+            let row = held.fetch_optional(statement).await;
+            if is_reusable && row.is_ok() {
+                pool.keep_warm(held);
+            }
+            row.inspect_err(suspect_the_others)
+        })
     }
 
     fn prepare_with<'e>(
