@@ -4,6 +4,7 @@
 //! A failing job leaves its process ready, because shoppers can buy without it.
 
 mod job;
+mod queue;
 pub(crate) mod routes;
 
 use std::{panic::AssertUnwindSafe, time::Duration};
@@ -16,6 +17,7 @@ use tokio::{sync::watch, time::Instant};
 use tokio_util::task::AbortOnDropHandle;
 
 pub use job::{Job, JobState, JobStatus, Progress, finish_item, note_work, skip_failed};
+pub use queue::{Concurrency, FreeSlots, Load, Queue, run_queue};
 pub use routes::{ADMIN_PATH, SERVICE_PATH};
 
 use crate::{Readiness, context::panic_text};

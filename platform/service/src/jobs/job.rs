@@ -176,6 +176,8 @@ impl Job {
             return;
         };
         self.expect_pass_in(LONGEST_YIELD);
+        // A pass that failed in the failover would stay a problem of the shop until the next one.
+        self.state().stop_failing();
         let resumed = is_paused.wait_for(|is_paused| !is_paused);
         let _ = tokio::time::timeout(LONGEST_YIELD, resumed).await;
     }
@@ -241,6 +243,12 @@ impl Job {
         }
     }
 
+    /// Returns whether a caller of [`Self::run_now`] waits for the current pass.
+    pub(super) fn is_awaited(&self) -> bool {
+        let state = self.state();
+        state.this_pass.iter().any(|caller| !caller.is_closed())
+    }
+
     /// Returns after a whole pass that began after this call.
     pub(super) async fn run_now(&self) {
         let (caller, ended) = oneshot::channel();
@@ -300,8 +308,7 @@ impl Job {
     /// Work without passes reports no success, so it would count as failing for ever.
     pub(super) fn restarted(&self) {
         let mut state = self.state();
-        state.status.state = JobState::Running;
-        state.failing_since = None;
+        state.stop_failing();
         state.deadline = None;
         self.deadline_gauge().set(f64::INFINITY);
     }
@@ -348,6 +355,11 @@ impl Job {
 }
 
 impl State {
+    fn stop_failing(&mut self) {
+        self.status.state = JobState::Running;
+        self.failing_since = None;
+    }
+
     /// Returns whether somebody waits for the pass.
     fn begin_pass(&mut self) -> bool {
         self.this_pass.append(&mut self.next_pass);
@@ -361,6 +373,17 @@ mod tests {
     use futures_util::FutureExt;
 
     use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_job_that_leaves_its_work_to_another_instance_is_no_problem() {
+        let later = OffsetDateTime::now_utc() + 2 * PROBLEM_AFTER;
+        let (_is_far, is_paused) = watch::channel(true);
+        let job = Job::new("captures", "late").paused_while(is_paused);
+        job.failed("PostgreSQL does not answer");
+        assert!(job.problem(later).is_some());
+        let _ = tokio::time::timeout(PROBLEM_AFTER, job.pause(Duration::ZERO)).await;
+        assert!(job.problem(later).is_none());
+    }
 
     #[tokio::test]
     async fn a_pass_that_hangs_is_stalled_and_a_long_pause_is_not() {
