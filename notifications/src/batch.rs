@@ -1,73 +1,87 @@
 //! Reads once what the messages of a batch need: their orders, and the texts.
 
-use std::{
-    collections::{HashMap, HashSet},
-    sync::Arc,
-    time::Duration,
-};
+use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use orders_api::{ContractText, OrderWithBrowsers, OrdersToTellRequest};
+use orders_api::{ContractText, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest};
 use serde::Deserialize;
 use storefront_service::database::Pool;
 use storefront_types::OrderId;
-use tokio::{sync::Mutex, time::timeout};
+use tokio::{
+    sync::{Mutex, OnceCell},
+    time::timeout,
+};
 
-use crate::{orders::Orders, queue::Claimed, template, texts::Texts};
+use crate::{
+    orders::Orders,
+    queue::{Claimed, Party},
+    template,
+    texts::Texts,
+};
+
+/// `orders` reads that many orders in a fraction of its time limit.
+pub(crate) const BATCH_SIZE: usize = 50;
 
 /// Lives as long as its batch, so a change of a text counts from the next batch on.
 pub(crate) struct Batch<'a> {
     sql: &'a Pool,
     service: &'a Orders,
-    orders: HashMap<OrderId, OrderWithBrowsers>,
-    without_browsers: HashSet<OrderId>,
+    request: OrdersToTellRequest,
+    read_timeout: Duration,
+    read: OnceCell<OrdersToTell>,
     /// By the kind of message and the language.
     texts: Mutex<HashMap<(String, String), Arc<Texts>>>,
     /// By language.
-    contracts: Mutex<HashMap<&'static str, Vec<ContractText>>>,
+    contracts: Mutex<HashMap<&'static str, Arc<OnceCell<Contract>>>>,
 }
 
+/// The messages of a batch share a failure too. Otherwise, each would wait for its own.
+type Contract = Result<Vec<ContractText>, String>;
+
 impl<'a> Batch<'a> {
-    /// Reads the orders with one request. If that fails, each message reads its own.
-    pub(crate) async fn prepare(
+    pub(crate) fn new(
         sql: &'a Pool,
         service: &'a Orders,
         messages: &[Claimed],
-        patience: Duration,
+        read_timeout: Duration,
     ) -> Self {
         let mut request = OrdersToTellRequest::default();
         for message in messages.iter().filter(|message| !message.is_expired) {
             let id = OrderId::deserialize(&message.data["order_id"]).ok();
-            if message.is_push {
+            if message.party == Party::Push {
                 request.if_with_browsers.extend(id);
             } else {
                 request.ids.extend(id);
             }
         }
-        let read = if request == OrdersToTellRequest::default() {
-            None
-        } else {
-            let read = timeout(patience, service.orders(&request)).await;
-            read.ok().flatten()
-        };
-        let read = read.unwrap_or_default();
-        let by_id = |order: OrderWithBrowsers| (order.detail.order.id, order);
         Self {
             sql,
             service,
-            orders: read.orders.into_iter().map(by_id).collect(),
-            without_browsers: read.without_browsers.into_iter().collect(),
+            request,
+            read_timeout,
+            read: OnceCell::new(),
             texts: Mutex::default(),
             contracts: Mutex::default(),
         }
     }
 
-    pub(crate) fn has_no_browser(&self, order: OrderId) -> bool {
-        self.without_browsers.contains(&order)
+    /// Reads the orders with one request, so a message that needs none does not wait for it. If that
+    /// fails, each message reads its own.
+    async fn read(&self) -> &OrdersToTell {
+        let read = async || {
+            let read = timeout(self.read_timeout, self.service.orders(&self.request)).await;
+            read.ok().flatten().unwrap_or_default()
+        };
+        self.read.get_or_init(read).await
+    }
+
+    pub(crate) async fn has_no_browser(&self, order: OrderId) -> bool {
+        self.read().await.without_browsers.contains(&order)
     }
 
     /// Returns `None` if `orders` no longer has the order.
     pub(crate) async fn order(&self, id: OrderId) -> Result<Option<OrderWithBrowsers>, String> {
-        match self.orders.get(&id) {
+        let mut orders = self.read().await.orders.iter();
+        match orders.find(|order| order.detail.order.id == id) {
             Some(order) => Ok(Some(order.clone())),
             None => self.service.order(id).await,
         }
@@ -84,16 +98,9 @@ impl<'a> Batch<'a> {
         texts
     }
 
-    pub(crate) async fn contract_texts(
-        &self,
-        language: &'static str,
-    ) -> Result<Vec<ContractText>, String> {
-        let known = self.contracts.lock().await.get(language).cloned();
-        if let Some(texts) = known {
-            return Ok(texts);
-        }
-        let texts = self.service.contract_texts(language).await?;
-        self.contracts.lock().await.insert(language, texts.clone());
-        Ok(texts)
+    pub(crate) async fn contract_texts(&self, language: &'static str) -> Contract {
+        let cell = Arc::clone(self.contracts.lock().await.entry(language).or_default());
+        let read = || self.service.contract_texts(language);
+        cell.get_or_init(read).await.clone()
     }
 }

@@ -89,6 +89,14 @@ pub struct ServeArgs {
     /// Seconds that a mail server or SMS gateway has for one message
     #[arg(long, env = "SEND_TIMEOUT_S", default_value_t = 20, value_parser = clap::value_parser!(u64).range(1..=300))]
     pub send_timeout_s: u64,
+    /// Most connections of this instance to the mail server. It begins with up to 16, opens more while
+    /// messages wait, and fewer after the server has refused one
+    #[arg(long, env = "SMTP_CONNECTIONS", default_value_t = 128, value_parser = clap::value_parser!(u16).range(2..=512))]
+    pub smtp_connections: u16,
+    /// Most requests that this instance has in flight to one webhook. It begins with up to 8, and adapts
+    /// in the same way
+    #[arg(long, env = "WEBHOOK_CONCURRENCY", default_value_t = 128, value_parser = clap::value_parser!(u16).range(1..=512))]
+    pub webhook_concurrency: u16,
 }
 
 impl ServeArgs {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use sqlx::migrate::MigrateError;
 use storefront_service::database::{self, Pool, PoolLimits};
 
-/// No connection is used while a message is sent, so a few serve all workers.
+/// No connection is used while a message is sent, so a few serve all jobs.
 const LIMITS: PoolLimits = PoolLimits {
     connections: 4,
     patience: Duration::from_secs(3),
@@ -14,7 +14,14 @@ const LIMITS: PoolLimits = PoolLimits {
 
 /// Creates a pool that connects at its first use.
 pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {
-    database::pool(url, "notifications", LIMITS).map(Pool::from)
+    // Queues are empty one moment and long the next, so their statistics mislead. Every statement has
+    // an index.
+    let plans = [
+        ("enable_seqscan", "off"),
+        ("enable_bitmapscan", "off"),
+        ("jit", "off"),
+    ];
+    database::pool_with(url, "notifications", LIMITS, &plans).map(Pool::from)
 }
 
 pub(crate) async fn migrate(pool: &Pool) -> Result<(), MigrateError> {

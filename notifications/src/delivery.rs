@@ -11,6 +11,7 @@ use storefront_token::Viewer;
 use storefront_types::Money;
 
 use crate::{
+    admission::{Admission, Applicant},
     advice::is_handed_over,
     alert::ProductData,
     bank_account::NEW_IBAN,
@@ -20,7 +21,7 @@ use crate::{
     look::Look,
     orders::Orders,
     provider::{Providers, SendError},
-    queue::{Claimed, CodeData, Queue},
+    queue::{Claimed, CodeData, Party, Queue},
     recipient::Target,
     seller_notice::SELLER_NOTICE,
     seller_part::{PartFacts, PartNews},
@@ -29,11 +30,12 @@ use crate::{
     withdrawal_notice,
 };
 
-/// Delivers messages. All workers share it.
+/// Delivers messages.
 pub(crate) struct Delivery {
     pub(crate) queue: Queue,
     pub(crate) orders: Orders,
     pub(crate) stop_list: StopList,
+    pub(crate) admission: Admission,
     pub(crate) providers: Providers,
     pub(crate) brand: CurrentBrand,
     /// Without a slash at its end.
@@ -46,6 +48,11 @@ pub(crate) struct Delivery {
 pub(crate) enum Failure {
     #[error("{0}")]
     Later(String),
+    /// The mail server, the SMS gateway or a push service did not take it.
+    #[error("{0}")]
+    Provider(String),
+    #[error("it is an SMS, and those have their own slots")]
+    IsSms(String),
     #[error("a query failed: {0}")]
     Database(#[from] sqlx::Error),
     #[error("the message is unreadable: {0}")]
@@ -162,7 +169,8 @@ impl Delivery {
         kind: Option<Kind>,
     ) -> Result<&'static str, Failure> {
         let facts = Facts::deserialize(&message.data)?;
-        if message.is_push && batch.has_no_browser(facts.order_id) {
+        let is_push = message.party == Party::Push;
+        if is_push && batch.has_no_browser(facts.order_id).await {
             return Ok("no-browser");
         }
         let found = batch.order(facts.order_id).await.map_err(Failure::Later)?;
@@ -190,7 +198,7 @@ impl Delivery {
         let withdrawal = withdrawal_of(&detail, &facts).cloned();
         let said = withdrawal.as_ref().and_then(|said| said.contact.as_ref());
         let to = said.map_or_else(|| own.clone(), Target::of_contact);
-        let viewer = match message.is_push || to == own {
+        let viewer = match is_push || to == own {
             true => Viewer::Buyer,
             false => Viewer::Other,
         };
@@ -202,7 +210,7 @@ impl Delivery {
         if consumer_rules == ConsumerRules::Eu {
             order = order.with_digital_content(&detail.order, &digital_content);
         }
-        if let Some(kind) = kind.filter(|_| message.is_push) {
+        if let Some(kind) = kind.filter(|_| is_push) {
             return self
                 .push(&browsers, &Letter::order(texts, shop, kind, order, None))
                 .await;
@@ -218,11 +226,8 @@ impl Delivery {
         // The law wants this confirmation, and its recipient has just asked for it.
         if kind == Some(Kind::Withdrawn) {
             // Anyone can type the address of a stranger, as often as an order has units.
-            if !is_own && !self.queue.count(message, &to).await? {
-                return Ok("limited");
-            }
             let letter = Letter::order(texts, shop, Kind::Withdrawn, order, None);
-            return self.send(message, &to, letter, None).await;
+            return self.send_counted(message, &to, letter, None, !is_own).await;
         }
         // Without a topic, so that nobody can silence it by using up the recipient's daily limit.
         if message.kind == WITHDRAWAL_NOTICE {
@@ -260,7 +265,7 @@ impl Delivery {
                 Err(SendError::Later(error)) => failure = Some(error),
             }
         }
-        failure.map_or(Ok(outcome), |error| Err(Failure::Later(error)))
+        failure.map_or(Ok(outcome), |error| Err(Failure::Provider(error)))
     }
 
     /// Messages without a topic have no daily limit, and recipients cannot stop them.
@@ -268,21 +273,40 @@ impl Delivery {
         &self,
         message: &Claimed,
         to: &Target,
+        letter: Letter,
+        topic: Option<Topic>,
+    ) -> Result<&'static str, Failure> {
+        self.send_counted(message, to, letter, topic, topic.is_some())
+            .await
+    }
+
+    async fn send_counted(
+        &self,
+        message: &Claimed,
+        to: &Target,
         mut letter: Letter,
         topic: Option<Topic>,
+        counts_towards_limit: bool,
     ) -> Result<&'static str, Failure> {
         if !self.providers.reach(to) {
             return Ok("no-gateway");
+        }
+        if let (Party::Contact, Target::Phone(number)) = (message.party, to) {
+            return Err(Failure::IsSms(number.clone()));
         }
         // A person has just typed the address.
         let is_typed =
             [CODE, NEWSLETTER, Kind::Withdrawn.as_str()].contains(&message.kind.as_str());
         let is_requested = message.is_requested || is_typed;
-        if self.stop_list.is_blocked(to, topic, is_requested).await? {
-            return Ok("blocked");
-        }
-        if topic.is_some() && !self.queue.count(message, to).await? {
-            return Ok("limited");
+        let refusal = self.admission.refusal(Applicant {
+            message: message.id,
+            to: to.clone(),
+            topic,
+            is_requested,
+            counts_towards_limit,
+        });
+        if let Some(outcome) = refusal.await.map_err(Failure::Later)? {
+            return Ok(outcome);
         }
         let brand = self.brand.get(&background_context()).await;
         letter.look = Look::new(&brand, &self.public_url);
@@ -299,7 +323,7 @@ impl Delivery {
                 self.stop_list.block_missing(to, &error).await?;
                 Ok("bounced")
             }
-            Err(SendError::Later(error)) => Err(Failure::Later(error)),
+            Err(SendError::Later(error)) => Err(Failure::Provider(error)),
         }
     }
 }

@@ -3,6 +3,7 @@
 //! PostgreSQL has each message before its delivery begins, so a crash or an outage of a provider
 //! loses none.
 
+mod admission;
 mod advice;
 mod alert;
 mod bank_account;
@@ -19,6 +20,7 @@ mod look;
 mod mail_check;
 mod newsletter;
 mod orders;
+mod phone_contacts;
 pub mod program;
 mod provider;
 mod queue;

@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use sqlx::{PgConnection, Row, types::Json};
 use storefront_service::database::Pool;
 use storefront_service::events::{Events, Place, Position};
+use storefront_types::enum_names;
 use time::OffsetDateTime;
 use tokio::sync::Notify;
 use uuid::Uuid;
@@ -20,10 +21,6 @@ use crate::{kind, recipient::Target, webhook_store};
 
 /// Messages that may wait. Each takes less than 1 KiB, so PostgreSQL needs at most 2 GB for them.
 const MAX_WAITING: i64 = 2_000_000;
-
-/// Limit of messages about orders and products to one address in 24 hours. Anyone can enter the
-/// address of a stranger.
-const MAX_DAILY: i64 = 10;
 
 /// No relay sends an event again after 7 days. The first condition lets PostgreSQL use an index.
 const DELETE_EXPIRED: [&str; 3] = [
@@ -65,8 +62,7 @@ pub(crate) struct EventMessage {
 pub(crate) struct Claimed {
     pub(crate) id: Uuid,
     pub(crate) kind: String,
-    /// It goes to browsers.
-    pub(crate) is_push: bool,
+    pub(crate) party: Party,
     pub(crate) recipient: Option<String>,
     pub(crate) language: String,
     pub(crate) data: serde_json::Value,
@@ -76,13 +72,32 @@ pub(crate) struct Claimed {
     pub(crate) is_requested: bool,
 }
 
-/// Messages that share their workers.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Lane {
-    /// Messages that name their recipient, such as codes.
-    Direct,
-    /// Messages to the contact or the browsers of an order.
-    Orders,
+/// Messages that share their slots. Codes name their recipient, so they never wait behind the
+/// messages of a sale. The names are those of `message_party` in SQL.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(crate) enum Party {
+    Email,
+    Sms,
+    /// The contact of an order, unless it is known to be a phone number.
+    Contact,
+    ContactSms,
+    /// The browsers of an order.
+    Push,
+}
+
+enum_names!(
+    Party,
+    Email = "email",
+    Sms = "sms",
+    Contact = "contact",
+    ContactSms = "contact-sms",
+    Push = "push"
+);
+
+impl Party {
+    pub(crate) fn needs_order(self) -> bool {
+        matches!(self, Self::Contact | Self::ContactSms | Self::Push)
+    }
 }
 
 /// What became of a claimed message.
@@ -92,8 +107,8 @@ pub(crate) enum Ending {
         pause: Duration,
         error: String,
     },
-    /// The other messages of its batch took too long. It is due again at once.
-    NotTried,
+    /// It goes to this phone number, and is due again at once for [`Party::ContactSms`].
+    IsSms(String),
 }
 
 /// Counts an attempt to deliver a message.
@@ -256,15 +271,17 @@ impl Queue {
         Ok(())
     }
 
-    /// Takes up to `limit` messages that have been due for `overdue`, the oldest first. If this process
-    /// crashes, another worker takes them after `lease`.
+    /// Takes up to `limit(party)` due messages of each party, the oldest first. Those about orders must
+    /// have been due for `overdue`. If this process crashes, another one takes them after `lease`.
+    ///
+    /// A message waits for an earlier one to the same recipient of its order, unless that has failed so
+    /// often that its next attempt is further away than a lease.
     ///
     /// The transaction ends before the delivery begins: a long one would hold back the events of
     /// `orders`.
     pub(crate) async fn claim(
         &self,
-        lane: Lane,
-        limit: u32,
+        limit: impl Fn(Party) -> i64,
         overdue: Duration,
         lease: Duration,
     ) -> Result<Vec<Claimed>, sqlx::Error> {
@@ -272,25 +289,39 @@ impl Queue {
             "with claimed as (
                  update message set attempts = attempts + 1, next_at = now() + make_interval(secs => $1)
                  where id = any(array(
-                     select id from message where done_at is null and (channel in ('contact', 'push')) = $2
-                         and next_at <= now() - make_interval(secs => $4)
-                     order by next_at limit $3 for update skip locked))
+                     select due.id from unnest($2::text[], $3::bigint[], $4::float8[]) as party (name, slots, overdue), lateral (
+                         select id from message
+                         where done_at is null and message_party(channel, recipient) = party.name
+                             and next_at <= now() - make_interval(secs => party.overdue)
+                             and (select not coalesce(bool_or(
+                                      earlier.done_at is null and earlier.next_at <= clock_timestamp() + make_interval(secs => $1)
+                                      and earlier.channel = message.channel
+                                      and split_part(earlier.event_id, ':', 3) = split_part(message.event_id, ':', 3)
+                                      and event_number(earlier.event_id) < event_number(message.event_id)), false)
+                                  from message earlier where split_part(earlier.event_id, ':', 1) = split_part(message.event_id, ':', 1))
+                         order by next_at limit party.slots for update skip locked) due))
                  returning *)
-             select id, kind, channel, recipient, language, data, attempts, expires_at <= now() as is_expired, is_requested
+             select id, kind, message_party(channel, recipient) as party, recipient, language, data, attempts,
+                    expires_at <= now() as is_expired, is_requested
              from claimed order by created_at, expires_at",
         );
+        let parties = Party::ALL.iter().copied();
+        let overdue_s = |party: Party| match party.needs_order() {
+            true => overdue.as_secs_f64(),
+            false => 0.0,
+        };
         let rows = claim
             .bind(lease.as_secs_f64())
-            .bind(lane == Lane::Orders)
-            .bind(i64::from(limit))
-            .bind(overdue.as_secs_f64())
+            .bind(Vec::from_iter(parties.clone().map(|party| party.as_str())))
+            .bind(Vec::from_iter(parties.clone().map(limit)))
+            .bind(Vec::from_iter(parties.map(overdue_s)))
             .fetch_all(&self.sql)
             .await?;
         let claimed = |row: sqlx::postgres::PgRow| {
             Ok(Claimed {
                 id: row.try_get("id")?,
                 kind: row.try_get("kind")?,
-                is_push: row.try_get::<String, _>("channel")? == "push",
+                party: Party::parse(row.try_get("party")?).unwrap_or(Party::Contact),
                 recipient: row.try_get("recipient")?,
                 language: row.try_get("language")?,
                 data: row.try_get::<Json<_>, _>("data")?.0,
@@ -310,6 +341,7 @@ impl Queue {
         let mut outcomes = Vec::new();
         let mut pauses = Vec::new();
         let mut errors = Vec::new();
+        let mut phones = Vec::new();
         for (message, ending) in endings {
             let (outcome, pause, error) = match ending {
                 Ending::Done(_) if kind::private().any(|kind| kind == message.kind) => {
@@ -319,22 +351,27 @@ impl Queue {
                 Ending::Done(outcome) => (Some(*outcome), Duration::ZERO, None),
                 // PostgreSQL stores no such character, and would refuse the whole batch.
                 Ending::Retry { pause, error } => (None, *pause, Some(error.replace('\0', ""))),
-                Ending::NotTried => (None, Duration::ZERO, None),
+                Ending::IsSms(_) => (None, Duration::ZERO, None),
             };
             ids.push(message.id);
             outcomes.push(outcome);
             pauses.push(pause.as_secs_f64());
             errors.push(error);
+            phones.push(match ending {
+                Ending::IsSms(number) => Some(number.as_str()),
+                Ending::Done(_) | Ending::Retry { .. } => None,
+            });
         }
         let finish = sqlx::query(
             "with deleted as (delete from message where id = any($1))
              update message set
                  outcome = ended.outcome,
+                 recipient = coalesce(ended.phone, recipient),
                  done_at = case when ended.outcome is not null then now() end,
                  next_at = now() + make_interval(secs => ended.pause),
                  last_error = case when ended.outcome is null then coalesce(ended.error, last_error) end,
                  attempts = attempts - (ended.outcome is null and ended.error is null)::int
-             from unnest($2::uuid[], $3::text[], $4::float8[], $5::text[]) as ended (id, outcome, pause, error)
+             from unnest($2::uuid[], $3::text[], $4::float8[], $5::text[], $6::text[]) as ended (id, outcome, pause, error, phone)
              where message.id = any($2) and message.id = ended.id and done_at is null",
         );
         finish
@@ -343,32 +380,10 @@ impl Queue {
             .bind(outcomes)
             .bind(pauses)
             .bind(errors)
+            .bind(phones)
             .execute(&self.sql)
             .await
             .map(drop)
-    }
-
-    /// Counts a message about an order or a product towards the daily limit of its recipient.
-    /// Returns false if the limit is reached. A retry counts once.
-    pub(crate) async fn count(&self, message: &Claimed, to: &Target) -> Result<bool, sqlx::Error> {
-        let mut transaction = self.sql.begin().await?;
-        // Otherwise two workers could both send the last allowed message.
-        sqlx::query("select pg_advisory_xact_lock(hashtextextended($1, 0))")
-            .bind(to.as_str())
-            .execute(&mut *transaction)
-            .await?;
-        let count = sqlx::query(
-            "update message set recipient = $1, counted_at = coalesce(counted_at, now()) where id = $2 and (
-                 select count(*) from message where recipient = $1 and counted_at > now() - interval '1 day' and id <> $2) < $3",
-        );
-        let count = count
-            .bind(to.as_str())
-            .bind(message.id)
-            .bind(MAX_DAILY)
-            .execute(&mut *transaction)
-            .await?;
-        transaction.commit().await?;
-        Ok(count.rows_affected() > 0)
     }
 
     /// Returns what PostgreSQL has about these addresses, by table.

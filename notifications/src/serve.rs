@@ -8,7 +8,7 @@ use storefront_service::{
     Listeners, PortAccess, Readiness,
     database::until_prepared,
     events::EventStream,
-    jobs::{Job, Jobs},
+    jobs::{Job, Jobs, run_queue},
 };
 use storefront_tls::failover::{PROBE_OFTEN, Primary};
 use storefront_token::Verifier;
@@ -16,6 +16,7 @@ use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
 use crate::{
+    admission::Admission,
     alert::watch_stock,
     bank_account::watch_bank_accounts,
     config::{ServeArgs, secret},
@@ -27,6 +28,7 @@ use crate::{
     mail_check::MailCheck,
     newsletter::Subscribers,
     orders::Orders,
+    phone_contacts,
     provider::{MailServer, Providers, PushServices, SmsGateway},
     queue::Queue,
     seller_notice::watch_sellers,
@@ -36,7 +38,7 @@ use crate::{
     template::Templates,
     voided_payment::watch_payments,
     webhook::Webhooks,
-    worker::run_workers,
+    worker::Messages,
 };
 
 /// Interval between two counts of the waiting messages.
@@ -79,6 +81,7 @@ pub async fn serve(
         readiness: readiness.clone(),
     };
     let delivery = Arc::new(Delivery {
+        admission: Admission::new(queue.sql.clone()),
         queue,
         orders: Orders::new(&args.orders),
         stop_list,
@@ -107,14 +110,19 @@ pub async fn serve(
         )),
         None => http::router(api),
     };
-    let _jobs = start_jobs(&delivery, events, &webhooks, &args.catalog, &readiness);
+    let _jobs = start_jobs(&delivery, events, &webhooks, &args, &readiness);
     let access = PortAccess::of_services();
     storefront_service::serve(access, listeners, app, readiness, shutdown).await
 }
 
 fn providers(args: &ServeArgs, push: Arc<PushServices>) -> anyhow::Result<Providers> {
-    let mail = MailServer::new(&args.smtp_url, args.sender(), args.send_timeout())
-        .context("--smtp-url")?;
+    let mail = MailServer::new(
+        &args.smtp_url,
+        args.sender(),
+        args.send_timeout(),
+        args.smtp_connections,
+    )
+    .context("--smtp-url")?;
     let sms = match (&args.sms_url, &args.sms_account, &args.sms_from) {
         (Some(url), Some(account), Some(from)) => {
             let token = secret(args.sms_token_file.as_ref(), "SMS_TOKEN")?;
@@ -135,7 +143,7 @@ fn start_jobs(
     delivery: &Arc<Delivery>,
     events: Events,
     webhooks: &Webhooks,
-    catalogs: &[String],
+    args: &ServeArgs,
     readiness: &Readiness,
 ) -> Jobs {
     let mut jobs = Jobs::new(readiness);
@@ -151,17 +159,34 @@ fn start_jobs(
         &Arc::new(Mutex::new(events)),
         |events, job| async move { events.lock().await.follow(job).await },
     );
+    let smtp_connections = args.smtp_connections.into();
     jobs.start(
         "messages",
         "cannot read messages; they are late",
         &(delivery.clone(), distance.clone()),
-        |(delivery, distance), job| async move { run_workers(&delivery, &distance, job).await },
+        move |(delivery, distance), job| async move {
+            let messages = Messages {
+                delivery: &delivery,
+                distance: &distance,
+                smtp_connections,
+            };
+            run_queue(&job, &messages, &delivery.queue.bell).await;
+        },
     );
+    if delivery.providers.sms.is_some() {
+        jobs.start_beside_primary(
+            "phone-contacts",
+            "SMS about orders wait for a slow mail server",
+            delivery,
+            |delivery, job| async move { phone_contacts::read_ahead(&delivery, job).await },
+        );
+    }
+    let concurrency = args.webhook_concurrency.into();
     jobs.start(
         "webhooks",
         "cannot read the events for webhooks; they are late",
         &(webhooks.clone(), distance),
-        |(webhooks, distance), job| webhooks.work(distance, job),
+        move |(webhooks, distance), job| webhooks.work(distance, concurrency, job),
     );
     jobs.start(
         "tidy",
@@ -191,11 +216,11 @@ fn start_jobs(
             watch_payments(&delivery.queue, &delivery.orders, &language, job).await;
         },
     );
-    if !catalogs.is_empty() {
+    if !args.catalog.is_empty() {
         jobs.start_beside_primary(
             "seller-notices",
             "sellers get their messages later",
-            &(delivery.queue.clone(), CatalogClient::new(catalogs)),
+            &(delivery.queue.clone(), CatalogClient::new(&args.catalog)),
             watch_sellers,
         );
     }

@@ -37,7 +37,7 @@ pub(crate) enum Topic {
 impl Topic {
     /// The value of `blocked_address.reason` after the owner stopped these messages. `None` for the
     /// newsletter, which has a list of those who want it.
-    const fn block(self) -> Option<&'static str> {
+    pub(crate) const fn block(self) -> Option<&'static str> {
         match self {
             Self::Orders => Some("stopped"),
             Self::Products => Some("no-alerts"),
@@ -191,26 +191,6 @@ impl StopList {
             .execute(&self.sql)
             .await
             .map(drop)
-    }
-
-    /// Returns true if the address gets no message. Nobody can stop messages without a topic. A
-    /// message that a person has just requested is tried even if the address did not exist before.
-    pub(crate) async fn is_blocked(
-        &self,
-        to: &Target,
-        about: Option<Topic>,
-        is_requested: bool,
-    ) -> Result<bool, sqlx::Error> {
-        let found = sqlx::query_scalar(
-            "select exists (select from blocked_address where address = $1
-                 and (reason = $2 or reason = 'bounced' and reply is not null and not $3))",
-        );
-        found
-            .bind(to.as_str())
-            .bind(about.and_then(Topic::block))
-            .bind(is_requested)
-            .fetch_one(&self.sql)
-            .await
     }
 }
 

@@ -4,21 +4,19 @@
 mod event_names;
 pub(crate) mod routes;
 
-use std::{collections::HashMap, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use base64::{Engine, engine::general_purpose::STANDARD};
 use bytes::Bytes;
-use futures_util::future::join_all;
 use http::Request;
 use notifications_api::messages;
 use ring::hmac;
 use storefront_service::database::Pool;
-use storefront_service::jobs::{Job, note_work, skip_failed};
+use storefront_service::jobs::{Concurrency, FreeSlots, Job, Load, Queue, run_queue};
 use storefront_tls::{PublicClient, TlsError};
 use storefront_types::Message;
 use time::OffsetDateTime;
-use tokio::time::{Instant, sleep};
-use tokio_util::task::AbortOnDropHandle;
+use tokio::{sync::Notify, time::Instant};
 use url::Url;
 use uuid::Uuid;
 
@@ -27,12 +25,11 @@ use crate::{distance::Distance, webhook_store as store};
 /// Time limit of a request.
 const TIMEOUT: Duration = Duration::from_secs(15);
 
-/// Interval between two looks for events that are due.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// Any receiver takes that many requests at once.
+const FIRST_SLOTS: usize = 8;
 
 /// Pause after a receiver has answered that it gets too many requests.
 const RATE_LIMIT_BACKOFF: Duration = Duration::from_secs(60);
-const TOO_MANY_REQUESTS: i32 = 429;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -40,6 +37,8 @@ pub(crate) struct Webhooks {
     sql: Pool,
     http: PublicClient,
     allows_private: bool,
+    /// Only for test events. Others gather until the next poll, and share their statements.
+    bell: Arc<Notify>,
 }
 
 impl Webhooks {
@@ -53,68 +52,18 @@ impl Webhooks {
             sql,
             http,
             allows_private,
+            bell: Arc::default(),
         })
     }
 
-    /// Never returns. Each webhook has its own task, so a slow receiver delays no other one.
-    pub(crate) async fn work(self, distance: Distance, job: Job) {
-        let mut tasks = HashMap::new();
-        loop {
-            tasks.retain(|_, task: &mut AbortOnDropHandle<()>| !task.is_finished());
-            let overdue = distance.head_start().unwrap_or_default();
-            let busy = job.busy();
-            let due = job.note(store::due(&self.sql, overdue).await);
-            for id in due.unwrap_or_default() {
-                tasks.entry(id).or_insert_with(|| {
-                    note_work();
-                    let busy = job.busy();
-                    let delivering = self.clone().deliver_due(id);
-                    AbortOnDropHandle::new(tokio::spawn(async move {
-                        delivering.await;
-                        drop(busy);
-                    }))
-                });
-            }
-            drop(busy);
-            job.pause(POLL_INTERVAL).await;
-        }
-    }
-
-    async fn deliver_due(self, webhook: Uuid) {
-        while let Some(batch) = skip_failed(webhook, store::claim(&self.sql, webhook).await)
-            && !batch.is_empty()
-        {
-            let answers = join_all(batch.iter().map(|event| self.deliver(event))).await;
-            if answers.contains(&Some(TOO_MANY_REQUESTS)) {
-                sleep(RATE_LIMIT_BACKOFF).await;
-            }
-        }
-    }
-
-    /// Returns the status of the response.
-    async fn deliver(&self, event: &store::Claimed) -> Option<i32> {
-        let began = Instant::now();
-        let (status, response) = match self.send(event).await {
-            // PostgreSQL stores no NUL.
-            Ok((status, body)) => (
-                Some(status),
-                String::from_utf8_lossy(&body).replace('\0', " "),
-            ),
-            Err(error) => (None, error.to_string()),
+    /// Never returns.
+    pub(crate) async fn work(self, distance: Distance, concurrency: usize, job: Job) {
+        let deliveries = Deliveries {
+            webhooks: self,
+            distance,
+            concurrency: Concurrency::adaptive(FIRST_SLOTS, concurrency),
         };
-        if let Err(error) = store::record(
-            &self.sql,
-            event.number,
-            status,
-            &response,
-            began.elapsed().as_secs_f64(),
-        )
-        .await
-        {
-            // The event becomes due again when the lease ends.
-            tracing::warn!(%error, event = event.event_id, "cannot store the result of a webhook");
-        }
-        status
+        run_queue(&job, &deliveries, &deliveries.webhooks.bell).await;
     }
 
     async fn send(&self, event: &store::Claimed) -> anyhow::Result<(i32, Vec<u8>)> {
@@ -151,5 +100,59 @@ impl Webhooks {
             .ok()
             .filter(|url| url.has_host() && url.username().is_empty() && is_encrypted(url));
         url.ok_or_else(messages::https_required)
+    }
+}
+
+/// The queue of events. Each webhook is a party.
+struct Deliveries {
+    webhooks: Webhooks,
+    distance: Distance,
+    concurrency: Concurrency,
+}
+
+impl Queue for Deliveries {
+    type Party = Uuid;
+    type Item = store::Claimed;
+    type Outcome = store::Attempt;
+    type Error = sqlx::Error;
+
+    const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+    fn concurrency(&self, _: &Uuid) -> Concurrency {
+        self.concurrency
+    }
+
+    async fn claim(&self, free: &FreeSlots<Uuid>) -> Result<Vec<(Uuid, Self::Item)>, Self::Error> {
+        let known = free.known().map(|(id, slots)| (*id, slots)).unzip();
+        let first = self.concurrency.first() as i64;
+        let overdue = self.distance.head_start().unwrap_or_default();
+        let events = store::claim(&self.webhooks.sql, known, first, overdue).await?;
+        let with_party = |event: store::Claimed| (event.webhook_id, event);
+        Ok(events.into_iter().map(with_party).collect())
+    }
+
+    async fn process(&self, event: Self::Item) -> (Self::Outcome, Load) {
+        let began = Instant::now();
+        let (status, response) = match self.webhooks.send(&event).await {
+            Ok((status, body)) => (Some(status), String::from_utf8_lossy(&body).into_owned()),
+            Err(error) => (None, error.to_string()),
+        };
+        let load = match status {
+            Some(429) => Load::RateLimited(RATE_LIMIT_BACKOFF),
+            None | Some(500..) => Load::Overloaded,
+            Some(_) => Load::Coping,
+        };
+        let attempt = store::Attempt {
+            event: event.number,
+            status,
+            // PostgreSQL stores no NUL.
+            response: response.replace('\0', " "),
+            duration: began.elapsed(),
+        };
+        (attempt, load)
+    }
+
+    async fn store(&self, attempts: &[Self::Outcome]) -> Result<(), Self::Error> {
+        store::record(&self.webhooks.sql, attempts).await
     }
 }

@@ -21,11 +21,22 @@ pub(crate) const DELETE_EXPIRED: [&str; 2] = [
 #[derive(FromRow)]
 pub(crate) struct Claimed {
     pub(crate) number: i64,
+    pub(crate) webhook_id: Uuid,
     pub(crate) event_id: String,
     pub(crate) body: String,
     pub(crate) url: String,
     pub(crate) secret: Vec<u8>,
     pub(crate) old_secret: Option<Vec<u8>>,
+}
+
+/// One request.
+pub(crate) struct Attempt {
+    /// Its [`Claimed::number`].
+    pub(crate) event: i64,
+    /// `None` if the receiver did not respond.
+    pub(crate) status: Option<i32>,
+    pub(crate) response: String,
+    pub(crate) duration: Duration,
 }
 
 /// Stores each event once for each webhook that wants it.
@@ -48,63 +59,71 @@ pub(crate) async fn add(sql: &mut PgConnection, events: &[Event]) -> Result<(), 
         .map(drop)
 }
 
-/// Returns the webhooks with events that have been due for `overdue`.
-pub(crate) async fn due(sql: &Pool, overdue: Duration) -> Result<Vec<Uuid>, sqlx::Error> {
-    let due = "select id from webhook where not is_paused and exists (
-                   select from webhook_delivery where webhook_id = webhook.id and done_at is null
-                       and next_at <= now() - make_interval(secs => $1))";
-    sqlx::query_scalar(due)
-        .bind(overdue.as_secs_f64())
-        .fetch_all(sql)
-        .await
-}
-
-/// Takes up to 8 events of a webhook that are due. If this process crashes, another one sends them
-/// after a minute.
-pub(crate) async fn claim(sql: &Pool, webhook: Uuid) -> Result<Vec<Claimed>, sqlx::Error> {
+/// Takes events that have been due for `overdue`: up to `slots` of each of `webhooks`, and
+/// `other_slots` of every other one. If this process crashes, another one sends them after a minute.
+///
+/// An event waits for an earlier one of its order that is due within that minute. So it keeps its
+/// place through a first failure, and one that the receiver always refuses holds back no other.
+pub(crate) async fn claim(
+    sql: &Pool,
+    (webhooks, slots): (Vec<Uuid>, Vec<i64>),
+    other_slots: i64,
+    overdue: Duration,
+) -> Result<Vec<Claimed>, sqlx::Error> {
     let claim = sqlx::query_as(
-        "with due as (select number from webhook_delivery where webhook_id = $1 and done_at is null and next_at <= now()
-                      order by next_at limit 8 for update skip locked)
-         update webhook_delivery as delivery set attempts = attempts + 1, next_at = now() + interval '1 minute'
-         from due, webhook where delivery.number = due.number and webhook.id = $1 and not is_paused
-         returning delivery.number, event_id, body, url, secret,
-                   case when secret_changed_at > now() - interval '1 day' then old_secret end as old_secret",
+        "with claimed as (
+             update webhook_delivery set attempts = attempts + 1, next_at = now() + interval '1 minute'
+             where number = any(array(
+                 select due.number from webhook left join unnest($1::uuid[], $2::bigint[]) as free (id, slots) using (id), lateral (
+                     select number from webhook_delivery event
+                     where webhook_id = webhook.id and done_at is null and next_at <= now() - make_interval(secs => $4)
+                         and (select not coalesce(bool_or(
+                                  earlier.webhook_id = event.webhook_id and earlier.next_at <= clock_timestamp() + interval '1 minute'
+                                  and event_number(earlier.event_id) < event_number(event.event_id)), false)
+                              from webhook_delivery earlier
+                              where split_part(earlier.event_id, ':', 1) = split_part(event.event_id, ':', 1) and earlier.done_at is null)
+                     order by next_at limit coalesce(free.slots, $3) for update skip locked) due
+                 where not is_paused))
+             returning number, webhook_id, event_id, body)
+         select number, webhook_id, event_id, body, url, secret,
+                case when secret_changed_at > now() - interval '1 day' then old_secret end as old_secret
+         from claimed join webhook on webhook.id = webhook_id",
     );
-    claim.bind(webhook).fetch_all(sql).await
+    let claim = claim.bind(webhooks).bind(slots).bind(other_slots);
+    claim.bind(overdue.as_secs_f64()).fetch_all(sql).await
 }
 
-/// Logs an attempt, and plans the next one. After the tenth failure, it gives the event up. If the
+/// Logs attempts, and plans the next ones. After the tenth failure, it gives an event up. If the
 /// receiver has accepted no other event in the meantime, or after a response with 410, it pauses the
 /// webhook instead.
-pub(crate) async fn record(
-    sql: &Pool,
-    event: i64,
-    status: Option<i32>,
-    response: &str,
-    s: f64,
-) -> Result<(), sqlx::Error> {
+pub(crate) async fn record(sql: &Pool, attempts: &[Attempt]) -> Result<(), sqlx::Error> {
+    fn column<'a, T>(attempts: &'a [Attempt], of: fn(&'a Attempt) -> T) -> Vec<T> {
+        attempts.iter().map(of).collect()
+    }
     let record = sqlx::query(
         "with event as (
              update webhook_delivery as event set
-                 done_at = case when $2 between 200 and 299 then now()
-                                when attempts > 9 and $2 is distinct from 410 and created_at < (
+                 done_at = case when tried.status between 200 and 299 then now()
+                                when attempts > 9 and tried.status is distinct from 410 and created_at < (
                                     select at from webhook_attempt where webhook_id = event.webhook_id and status between 200 and 299
                                     order by number desc limit 1) then now() end,
                  -- A random part keeps events that failed together from coming back together.
                  next_at = now() + (0.8 + 0.4 * random()) * coalesce(
                      (array['5 s', '5 min', '30 min', '2 h', '5 h', '10 h', '14 h', '20 h', '24 h'])[attempts], '0')::interval
-             where number = $1 returning *),
+             from unnest($1::bigint[], $2::integer[], $3::text[], $4::float8[]) as tried (number, status, response, seconds)
+             where event.number = any($1) and event.number = tried.number
+             returning webhook_id, event_id, kind, attempts, done_at, tried.status, tried.response, tried.seconds),
          paused as (
-             update webhook set is_paused = true, pause_reason = case when $2 = 410 then $5 else $6 end
-             from event where webhook.id = webhook_id and not is_paused and done_at is null and ($2 = 410 or attempts > 9))
+             update webhook set is_paused = true, pause_reason = case when status = 410 then $5 else $6 end
+             from event where webhook.id = webhook_id and not is_paused and done_at is null and (status = 410 or attempts > 9))
          insert into webhook_attempt (webhook_id, event_id, kind, status, response, duration_ms)
-         select webhook_id, event_id, kind, $2, $3, $4 * 1000 from event",
+         select webhook_id, event_id, kind, status, response, seconds * 1000 from event",
     );
     record
-        .bind(event)
-        .bind(status)
-        .bind(response)
-        .bind(s)
+        .bind(column(attempts, |attempt| attempt.event))
+        .bind(column(attempts, |attempt| attempt.status))
+        .bind(column(attempts, |attempt| attempt.response.as_str()))
+        .bind(column(attempts, |attempt| attempt.duration.as_secs_f64()))
         .bind(messages::webhook_gone().text)
         .bind(messages::webhook_failing().text)
         .execute(sql)

@@ -1,50 +1,23 @@
-//! Claims messages in batches, delivers them, and stores the outcomes.
+//! The queue of messages, for the queue runner.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
-use futures_util::{StreamExt, future::join_all, stream::FuturesUnordered};
-use storefront_service::jobs::{Job, note_work};
-use tokio::{
-    sync::mpsc,
-    time::{Instant, timeout_at},
-};
+use storefront_service::jobs::{self, Concurrency, FreeSlots, Load};
+use tokio::time::timeout;
 
 use crate::{
-    batch::Batch,
-    delivery::Delivery,
+    batch::{BATCH_SIZE, Batch},
+    delivery::{Delivery, Failure},
     distance::Distance,
-    queue::{Claimed, Ending, Lane, count_delivery},
+    queue::{Claimed, Ending, Party, count_delivery},
 };
 
-/// Each lane has its own workers, so a code never waits behind the messages of a sale. A worker for
-/// orders takes a batch, and the others take one message, because a person waits for it.
-const WORKERS: [(Lane, u32); 6] = [
-    (Lane::Direct, 1),
-    (Lane::Direct, 1),
-    (Lane::Direct, 1),
-    (Lane::Direct, 1),
-    (Lane::Orders, BATCH_SIZE),
-    (Lane::Orders, BATCH_SIZE),
-];
+/// Any provider takes that many messages at once.
+const FIRST_SLOTS: usize = 8;
 
-/// `orders` reads that many orders in a fraction of its time limit.
-const BATCH_SIZE: u32 = 32;
-
-/// Messages of a batch that are sent at the same time. With 100 ms for each, a process delivers 7
-/// million a day.
-const MAX_CONCURRENCY: u32 = 4;
-
-/// Far from the primary, a message takes seconds. So none waits under a lease for its turn.
-const FAR_BATCH: u32 = MAX_CONCURRENCY;
-
-/// Outcomes are gathered for this time. After a crash, their messages are sent again.
-const BATCH_WINDOW: Duration = Duration::from_millis(100);
-
-/// Interval at which an idle worker looks for messages whose retry is due. New messages wake it.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
-
-/// Pause after an error of PostgreSQL.
-const DATABASE_PAUSE: Duration = Duration::from_secs(1);
+/// For the SMS gateway and for the push services. Twilio accepts 100 concurrent requests of an
+/// account.
+const HTTP_SLOTS: usize = 32;
 
 /// Pause before the first retry. It doubles with each retry, up to `LONGEST_PAUSE`.
 const FIRST_PAUSE: Duration = Duration::from_secs(2);
@@ -58,96 +31,83 @@ fn pause_after(attempts: i32) -> Duration {
         .mul_f64(rand::random_range(0.5..1.0))
 }
 
-/// Never returns.
-pub(crate) async fn run_workers(delivery: &Delivery, distance: &Distance, job: Job) {
-    join_all(WORKERS.map(|(lane, batch)| work(delivery, distance, lane, batch, &job))).await;
+pub(crate) struct Messages<'a> {
+    pub(crate) delivery: &'a Delivery,
+    pub(crate) distance: &'a Distance,
+    pub(crate) smtp_connections: usize,
 }
 
-async fn work(delivery: &Delivery, distance: &Distance, lane: Lane, batch: u32, job: &Job) {
-    loop {
-        let mut woken = std::pin::pin!(delivery.queue.bell.notified());
-        // A message that arrives after the next query wakes this worker too.
-        woken.as_mut().enable();
-        // A code wakes only the instance that has accepted it, so that one sends it.
-        let (batch, overdue) = match distance.head_start().filter(|_| lane == Lane::Orders) {
-            Some(head_start) => (FAR_BATCH, head_start),
-            None => (batch, Duration::ZERO),
+impl<'a> jobs::Queue for Messages<'a> {
+    type Party = Party;
+    type Item = (Claimed, Arc<Batch<'a>>);
+    type Outcome = (Claimed, Ending);
+    type Error = sqlx::Error;
+
+    const POLL_INTERVAL: Duration = Duration::from_secs(2);
+
+    fn concurrency(&self, party: &Party) -> Concurrency {
+        let for_codes = (self.smtp_connections / 4).clamp(1, FIRST_SLOTS);
+        let most = match party {
+            Party::Email => for_codes,
+            Party::Contact => self.smtp_connections - for_codes,
+            Party::Sms => FIRST_SLOTS,
+            Party::ContactSms | Party::Push => HTTP_SLOTS,
         };
-        let busy = job.busy();
-        let claim = delivery.queue.claim(lane, batch, overdue, delivery.lease);
-        match job.note(claim.await) {
-            Some(messages) if messages.is_empty() => {
-                drop(busy);
-                job.pause_until(POLL_INTERVAL, woken).await;
-            }
-            Some(messages) => {
-                note_work();
-                deliver_all(delivery, messages).await;
-            }
-            None => {
-                drop(busy);
-                job.pause(DATABASE_PAUSE).await;
-            }
-        }
+        Concurrency::adaptive(FIRST_SLOTS, most)
     }
-}
 
-async fn deliver_all(delivery: &Delivery, messages: Vec<Claimed>) {
-    // A message that began later could outlast its lease, and another worker would send it too.
-    let last_start = Instant::now() + delivery.lease / 3;
-    let sql = &delivery.queue.sql;
-    let batch = Batch::prepare(sql, &delivery.orders, &messages, delivery.lease / 4).await;
-    let (ended, endings) = mpsc::channel(messages.len());
-    let batch = &batch;
-    // The block drops the sender at its end, which ends `store`.
-    let send = async move {
-        let mut running = FuturesUnordered::new();
-        for message in messages {
-            if running.len() == MAX_CONCURRENCY as usize {
-                running.next().await;
+    async fn claim(
+        &self,
+        free: &FreeSlots<Party>,
+    ) -> Result<Vec<(Party, Self::Item)>, Self::Error> {
+        let Delivery {
+            queue,
+            orders,
+            lease,
+            ..
+        } = self.delivery;
+        // A code wakes only the instance that has accepted it, so that one sends it, however far it is.
+        let overdue = self.distance.head_start().unwrap_or_default();
+        let claimed = queue.claim(|party| free.of(self, &party), overdue, *lease);
+        let mut claimed = claimed.await?;
+        let mut items = Vec::with_capacity(claimed.len());
+        while !claimed.is_empty() {
+            let messages = Vec::from_iter(claimed.drain(..claimed.len().min(BATCH_SIZE)));
+            let batch = Arc::new(Batch::new(&queue.sql, orders, &messages, *lease / 4));
+            let item = |message: Claimed| (message.party, (message, batch.clone()));
+            items.extend(messages.into_iter().map(item));
+        }
+        Ok(items)
+    }
+
+    async fn process(&self, (message, batch): Self::Item) -> (Self::Outcome, Load) {
+        // After its lease, another instance may send the message.
+        let attempt = timeout(self.delivery.lease, self.delivery.attempt(&batch, &message));
+        let late = |_| Err(Failure::Later("the attempt outlasted its lease".to_owned()));
+        let (ending, load) = match attempt.await.unwrap_or_else(late) {
+            Ok(outcome) => {
+                count_delivery(message.kind.clone(), outcome);
+                (Ending::Done(outcome), Load::Coping)
             }
-            let ended = ended.clone();
-            running.push(async move {
-                let ending = if Instant::now() < last_start {
-                    deliver(delivery, batch, &message).await
-                } else {
-                    Ending::NotTried
+            Err(Failure::IsSms(number)) => (Ending::IsSms(number), Load::Coping),
+            Err(failure) => {
+                count_delivery(message.kind.clone(), "later");
+                tracing::info!(%failure, id = %message.id, attempts = message.attempts, "a message is delivered later");
+                let retry = Ending::Retry {
+                    pause: pause_after(message.attempts),
+                    error: failure.to_string(),
                 };
-                let _ = ended.send((message, ending)).await;
-            });
-        }
-        while running.next().await.is_some() {}
-    };
-    tokio::join!(send, store(delivery, endings));
-}
-
-async fn deliver(delivery: &Delivery, batch: &Batch<'_>, message: &Claimed) -> Ending {
-    let outcome = delivery.attempt(batch, message).await;
-    let name = outcome.as_ref().map_or("later", |outcome| *outcome);
-    count_delivery(message.kind.clone(), name);
-    match outcome {
-        Ok(outcome) => Ending::Done(outcome),
-        Err(failure) => {
-            tracing::info!(%failure, id = %message.id, attempts = message.attempts, "a message is delivered later");
-            Ending::Retry {
-                pause: pause_after(message.attempts),
-                error: failure.to_string(),
+                match failure {
+                    Failure::Provider(_) => (retry, Load::Overloaded),
+                    _ => (retry, Load::Coping),
+                }
             }
-        }
+        };
+        ((message, ending), load)
     }
-}
 
-async fn store(delivery: &Delivery, mut endings: mpsc::Receiver<(Claimed, Ending)>) {
-    while let Some(first) = endings.recv().await {
-        let mut gathered = vec![first];
-        let until = Instant::now() + BATCH_WINDOW;
-        while let Ok(Some(next)) = timeout_at(until, endings.recv()).await {
-            gathered.push(next);
-        }
-        if let Err(error) = delivery.queue.finish(&gathered).await {
-            // The messages become due again when the lease ends.
-            tracing::warn!(%error, messages = gathered.len(), "cannot store the outcome of a delivery");
-        }
+    async fn store(&self, endings: &[Self::Outcome]) -> Result<(), Self::Error> {
+        self.delivery.queue.finish(endings).await
     }
 }
 

@@ -63,6 +63,8 @@ pub(crate) struct Settings {
     pub(crate) https: Https,
     trusted_proxies: Option<String>,
     pub(crate) smtp_url: String,
+    smtp_connections: Option<u16>,
+    webhook_concurrency: Option<u16>,
     pub(crate) mail_from: Mailbox,
     pub(crate) stripe: Option<Stripe>,
     pub(crate) backups: Backups,
@@ -281,6 +283,8 @@ impl Settings {
         }
         let trusted_proxies = file.optional("TRUSTED_PROXIES", values::networks);
         let smtp_url = file.required("SMTP_URL", values::smtp_url);
+        let smtp_connections = file.optional("SMTP_CONNECTIONS", values::concurrency(2));
+        let webhook_concurrency = file.optional("WEBHOOK_CONCURRENCY", values::concurrency(1));
         let mail_from = file.required("MAIL_FROM", values::sender);
         let stripe = stripe(file);
         let backups = file.required("BACKUP_DIR", |text| values::path(folder, text));
@@ -313,6 +317,8 @@ impl Settings {
             https: https?,
             trusted_proxies,
             smtp_url: smtp_url?,
+            smtp_connections,
+            webhook_concurrency,
             mail_from: mail_from?,
             stripe,
             backups: Backups {

@@ -35,13 +35,18 @@ fn for_servers(to: &Address) -> Address {
 }
 
 impl MailServer {
-    pub(crate) fn new(url: &str, from: Mailbox, timeout: Duration) -> anyhow::Result<Self> {
+    pub(crate) fn new(
+        url: &str,
+        from: Mailbox,
+        timeout: Duration,
+        connections: u16,
+    ) -> anyhow::Result<Self> {
         let url = SmtpUrl::parse(url)?;
         for warning in url.warnings() {
             tracing::warn!("{warning}");
         }
         Ok(Self {
-            transport: url.transport(&from.email, timeout)?,
+            transport: url.pooled_transport(&from.email, timeout, connections.into())?,
             from,
             timeout,
         })

@@ -19,7 +19,7 @@ use storefront_service::{
 };
 use storefront_types::{Page, Problem, ProblemType};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
-use tokio::time::{Duration, timeout};
+use tokio::time::{Duration, sleep, timeout};
 use utoipa::ToSchema;
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
@@ -320,6 +320,10 @@ async fn change_secret(
     })
 }
 
+/// The response waits this long for the receiver's, so that the log has it.
+const TEST_TIMEOUT: Duration = Duration::from_secs(5);
+const TEST_POLL_INTERVAL: Duration = Duration::from_millis(100);
+
 /// Sends an event of the type `notifications.test.v1`. A paused webhook gets it later.
 #[utoipa::path(post, path = "/admin/v1/webhooks/{id}/test", params(("id" = Uuid, Path)), extensions(("x-permission" = json!("webhooks"))),
     responses((status = 202, description = "The log shows the response of the receiver")))]
@@ -332,19 +336,28 @@ async fn test(State(webhooks): State<Webhooks>, Path(id): Path<String>) -> Resul
         "time": OffsetDateTime::now_utc().format(&Rfc3339).unwrap_or_default(), "datacontenttype": "application/json", "data": {},
     });
     let add = sqlx::query(
-        "insert into webhook_delivery (webhook_id, event_id, kind, body) values ($1, $2, $3, $4)",
+        // Overdue, so that it passes a backlog, and an instance far from the primary sends it too.
+        "insert into webhook_delivery (webhook_id, event_id, kind, body, next_at)
+         values ($1, $2, $3, $4, now() - interval '1 day')",
     );
     let add = add
         .bind(webhook.id)
-        .bind(event_id)
+        .bind(&event_id)
         .bind(kind)
         .bind(body.to_string());
     add.execute(&webhooks.sql).await.map_err(database_error)?;
-    let _ = timeout(
-        Duration::from_secs(5),
-        tokio::spawn(webhooks.deliver_due(webhook.id)),
-    )
-    .await;
+    webhooks.bell.notify_one();
+    let logged = async {
+        let query = "select not is_paused and not exists (
+                 select from (select event_id from webhook_attempt where webhook_id = $1 order by number desc limit 1000) latest
+                 where event_id = $2)
+             from webhook where id = $1";
+        let is_awaited = || sqlx::query_scalar(query).bind(webhook.id).bind(&event_id);
+        while let Ok(true) = is_awaited().fetch_one(&webhooks.sql).await {
+            sleep(TEST_POLL_INTERVAL).await;
+        }
+    };
+    let _ = timeout(TEST_TIMEOUT, logged).await;
     Ok(StatusCode::ACCEPTED)
 }
 

@@ -13,6 +13,7 @@ mod parts;
 mod primary;
 mod push;
 mod query_errors;
+mod queues;
 mod receipts;
 mod requests;
 mod running;

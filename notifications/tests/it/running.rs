@@ -289,15 +289,15 @@ impl Running {
             .args(["serve", "--region", region])
             .args(["--orders", &self.orders_address])
             .args(["--redis-url", &self.redis.url()])
-            .args(["--smtp-url", &format!("smtp://{}", self.smtp)])
             .args(["--public-url", &format!("http://{http}")])
-            .args(["--sms-url", &format!("http://{}", self.mailbox_http)])
             .args(["--sms-account", "AC1", "--sms-from", "+4915100"])
             .args(["--send-timeout-s", "2", "--push-domains", "127.0.0.1"])
             .arg("--token-keys-file")
             .arg(self.folder.path().join("token-keys"))
             .args(flags)
             .env("MAIL_FROM", "Common Goods <shop@localhost>")
+            .env("SMTP_URL", format!("smtp://{}", self.smtp))
+            .env("SMS_URL", format!("http://{}", self.mailbox_http))
             .env("SMS_TOKEN", "secret")
             .env("DATABASE_URL", &self.database_url);
         let log = self.folder.path().join("notifications.log");

@@ -8,7 +8,7 @@ use std::{net::IpAddr, time::Duration};
 use lettre::{
     Address, AsyncSmtpTransport, Tokio1Executor,
     transport::smtp::{
-        self, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT,
+        self, PoolConfig, SMTP_PORT, SUBMISSION_PORT, SUBMISSIONS_PORT,
         authentication::Credentials,
         client::{Tls, TlsParameters},
         extension::ClientId,
@@ -107,6 +107,16 @@ impl SmtpUrl {
     /// Greets the server with the name in the URL's path, or else with the domain of `sender`.
     /// Call it inside a Tokio runtime.
     pub fn transport(&self, sender: &Address, timeout: Duration) -> Result<Transport, smtp::Error> {
+        self.pooled_transport(sender, timeout, 10)
+    }
+
+    /// Like [`Self::transport`], and keeps up to `connections` open between messages.
+    pub fn pooled_transport(
+        &self,
+        sender: &Address,
+        timeout: Duration,
+        connections: u32,
+    ) -> Result<Transport, smtp::Error> {
         let parameters = || TlsParameters::builder(self.host.clone());
         let tls = match self.encryption {
             Encryption::Implicit => Tls::Wrapper(parameters().build()?),
@@ -122,6 +132,7 @@ impl SmtpUrl {
             .port(self.port)
             .tls(tls)
             .hello_name(ClientId::Domain(self.hello_name(sender)))
+            .pool_config(PoolConfig::new().max_size(connections))
             .timeout(Some(timeout));
         if let Some(credentials) = &self.credentials {
             transport = transport.credentials(credentials.clone());

@@ -112,6 +112,14 @@ pub(super) fn count(text: &str) -> Result<usize, String> {
     Ok(count.get().into())
 }
 
+pub(super) fn concurrency(least: u16) -> impl Fn(&str) -> Result<u16, String> {
+    let allowed = least..=512;
+    move |text| {
+        let number = text.parse().ok().filter(|number| allowed.contains(number));
+        number.ok_or_else(|| format!("must be a number from {least} to {}", allowed.end()))
+    }
+}
+
 pub(super) fn age_recipients(text: &str) -> Result<Vec<String>, String> {
     let is_key =
         |key: &String| key.starts_with("age1") && key.chars().all(|c| c.is_ascii_alphanumeric());

@@ -65,10 +65,16 @@ impl Settings {
                 variables.push(proxies(host.networks));
             }
             (ProcessKind::Edge, _) => variables.push(proxies("127.0.0.1")),
-            (ProcessKind::Notifications, _) => variables.extend([
-                ("SMTP_URL", self.smtp_url.clone()),
-                ("MAIL_FROM", self.mail_from.to_string()),
-            ]),
+            (ProcessKind::Notifications, _) => {
+                variables.push(("SMTP_URL", self.smtp_url.clone()));
+                variables.push(("MAIL_FROM", self.mail_from.to_string()));
+                for (name, limit) in [
+                    ("SMTP_CONNECTIONS", self.smtp_connections),
+                    ("WEBHOOK_CONCURRENCY", self.webhook_concurrency),
+                ] {
+                    variables.extend(limit.map(|limit| (name, limit.to_string())));
+                }
+            }
             (ProcessKind::Orders, _) => variables.extend(self.payment_variables(host.secrets)),
             _ => {}
         }
