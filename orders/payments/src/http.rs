@@ -1,8 +1,7 @@
 //! HTTP calls to a payment provider. An error says whether the provider may have executed the call.
 
 use std::{
-    collections::HashMap,
-    sync::{Arc, Mutex, PoisonError},
+    sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::{Duration, Instant},
 };
 
@@ -14,7 +13,7 @@ use storefront_tls::{Connector, HttpClient};
 
 use crate::{
     messages::{Authorisation, PaymentError},
-    rate_limiter::RateLimiter,
+    pacing::{Pacing, Priority},
 };
 
 /// Size limit of a response. A page of 100 payments has about 400 KiB.
@@ -33,6 +32,18 @@ const USUAL_PAUSE: Duration = Duration::from_secs(1);
 /// Longest pause after a refusal, whatever it names. One mistake of a provider must not close the
 /// shop for hours.
 const LONGEST_PAUSE: Duration = Duration::from_secs(60);
+
+/// Longest pause of the work after a sale before it asks for a turn again.
+const TURN_INTERVAL: Duration = Duration::from_millis(100);
+
+tokio::task_local! {
+    static PRIORITY: Priority;
+}
+
+/// Runs calls for which no shopper waits.
+pub(crate) fn after_sale<F: Future>(calls: F) -> impl Future<Output = F::Output> {
+    PRIORITY.scope(Priority::AfterSale, calls)
+}
 
 /// A call without a response.
 #[derive(Debug)]
@@ -70,8 +81,7 @@ impl From<Failed> for Authorisation {
 pub(crate) struct Client {
     http: HttpClient<Full<Bytes>>,
     base: String,
-    /// Providers limit the requests to each endpoint.
-    rate_limiters: Arc<Mutex<HashMap<String, RateLimiter>>>,
+    pacing: Arc<Mutex<Pacing>>,
 }
 
 /// The method and path of a request without the ids of objects, which have digits.
@@ -92,6 +102,12 @@ fn pause_of<T>(answer: &Response<T>) -> Duration {
     seconds
         .map_or(USUAL_PAUSE, Duration::from_secs)
         .min(LONGEST_PAUSE)
+}
+
+/// Whether a refusal names the limit of the whole account.
+fn is_of_account<T>(answer: &Response<T>) -> bool {
+    let reason = answer.headers().get("stripe-rate-limited-reason");
+    reason.is_some_and(|reason| reason.as_bytes().starts_with(b"global"))
 }
 
 impl Client {
@@ -117,7 +133,7 @@ impl Client {
         Ok(Self {
             http: HttpClient::new(connector.within(CONNECT)),
             base,
-            rate_limiters: Arc::default(),
+            pacing: Arc::new(Mutex::new(Pacing::new(Instant::now()))),
         })
     }
 
@@ -138,35 +154,35 @@ impl Client {
             .body(Full::new(body.into()))
             .map_err(|error| Failed::NotSent(error.to_string()))?;
         let endpoint = endpoint(&request);
+        let priority = PRIORITY.try_with(|own| *own).unwrap_or(Priority::Shopper);
+        let kind = (endpoint.as_str(), priority);
         let latest = Instant::now() + LONGEST_WAIT;
         loop {
-            let start = self.rate_limiter(&endpoint, |rate_limiter| {
-                rate_limiter.start(Instant::now(), latest)
-            });
-            tokio::time::sleep_until(start.map_err(Failed::Busy)?.into()).await;
+            let now = Instant::now();
+            let start = self.pacing().start(kind, now, latest);
+            match start {
+                Ok(start) => tokio::time::sleep_until(start.into()).await,
+                Err(wait) if now + wait > latest => return Err(Failed::Busy(wait)),
+                Err(_) => {
+                    tokio::time::sleep(TURN_INTERVAL).await;
+                    continue;
+                }
+            }
             let answer = self.send_once(request.clone()).await?;
             let now = Instant::now();
             if answer.status() != StatusCode::TOO_MANY_REQUESTS {
-                self.rate_limiter(&endpoint, |rate_limiter| rate_limiter.taken(now));
+                self.pacing().taken(kind, now);
                 return Ok(answer);
             }
-            self.rate_limiter(&endpoint, |rate_limiter| {
-                rate_limiter.refused(now, pause_of(&answer))
-            });
+            self.pacing()
+                .refused(kind, is_of_account(&answer), now, pause_of(&answer));
             metrics::counter!("orders_payment_requests_refused_total", "endpoint" => endpoint.clone())
                 .increment(1);
         }
     }
 
-    fn rate_limiter<T>(&self, endpoint: &str, act: impl FnOnce(&mut RateLimiter) -> T) -> T {
-        let mut rate_limiters = self
-            .rate_limiters
-            .lock()
-            .unwrap_or_else(PoisonError::into_inner);
-        let rate_limiter = rate_limiters
-            .entry(endpoint.to_owned())
-            .or_insert_with(|| RateLimiter::new(Instant::now()));
-        act(rate_limiter)
+    fn pacing(&self) -> MutexGuard<'_, Pacing> {
+        self.pacing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     async fn send_once(&self, request: Request<Full<Bytes>>) -> Result<Response<Value>, Failed> {

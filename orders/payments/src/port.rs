@@ -13,6 +13,7 @@ use time::OffsetDateTime;
 use tokio::sync::watch;
 
 use crate::{
+    http::after_sale,
     messages::{
         Authorisation, Begun, CaptureTime, Captured, Charge, Event, EventError, Found, Outflow,
         PaymentError, Refund, Refunded, Refusal, Uncaptured, Voided,
@@ -266,7 +267,7 @@ impl Payments {
             return Ok(Captured::Never);
         };
         let reference = self.reference(order, reference).await?;
-        bounded(provider.capture(&reference)).await
+        bounded(after_sale(provider.capture(&reference))).await
     }
 
     /// See [`Provider::capture_part`].
@@ -280,7 +281,7 @@ impl Payments {
             return Ok(Captured::Never);
         };
         let reference = self.reference(order, reference).await?;
-        bounded(provider.capture_part(&reference, amount)).await
+        bounded(after_sale(provider.capture_part(&reference, amount))).await
     }
 
     pub async fn outflow(&self, order: OrderId, reference: Option<&str>) -> Called<Outflow> {
@@ -288,7 +289,7 @@ impl Payments {
             return Ok(Outflow::default());
         };
         let reference = self.reference(order, reference).await?;
-        bounded(provider.outflow(&reference)).await
+        bounded(after_sale(provider.outflow(&reference))).await
     }
 
     /// Releases the money, or closes the page where the shopper could still pay.
@@ -308,7 +309,7 @@ impl Payments {
             ));
         };
         let reference = self.reference(refund.order, reference).await?;
-        bounded(provider.refund(&reference, refund)).await
+        bounded(after_sale(provider.refund(&reference, refund))).await
     }
 
     /// See [`Provider::uncaptured`].

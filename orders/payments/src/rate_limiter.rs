@@ -46,6 +46,7 @@ struct Refusal {
     taken: u32,
     /// The gap stays at least this long.
     least: Duration,
+    factor: u32,
 }
 
 impl RateLimiter {
@@ -88,25 +89,47 @@ impl RateLimiter {
         self.taken += 1;
         if let Some(refusal) = self.refusal.as_mut().filter(|refusal| now < refusal.until) {
             refusal.taken += 1;
-            self.gap = self.gap.min(refusal.least.max(SECOND / refusal.taken));
+            let seen = refusal.least.max(SECOND / refusal.taken);
+            self.gap = self.gap.min(seen * refusal.factor);
         }
     }
 
     /// The server refused a request, and takes none during `pause`.
     pub(crate) fn refused(&mut self, now: Instant, pause: Duration) {
-        self.count(now);
+        self.slow_down(now, pause, 1);
+    }
+
+    /// Like [`Self::refused`], for requests that leave the limit to others. They halve their rate.
+    pub(crate) fn yield_half(&mut self, now: Instant, pause: Duration) {
+        self.slow_down(now, pause, 2);
+    }
+
+    /// The server takes no request during `pause`, but others have caused that.
+    pub(crate) fn pause(&mut self, now: Instant, pause: Duration) {
         self.next = self.next.max(now + pause);
+    }
+
+    /// Returns whether the server has taken a request in the last second or two.
+    pub(crate) fn is_in_use(&mut self, now: Instant) -> bool {
+        self.count(now);
+        self.taken + self.taken_before > 0
+    }
+
+    fn slow_down(&mut self, now: Instant, pause: Duration, factor: u32) {
+        self.count(now);
+        self.pause(now, pause);
         // Other requests were on their way at the same time, and say nothing new.
         if !self.gap.is_zero() && now.duration_since(self.changed) < SECOND {
             return;
         }
         let seen = SECOND / self.taken.max(self.taken_before).max(1);
         let longer = self.gap * (100 + LONGER_PERCENT) / 100;
-        self.gap = seen.max(longer).clamp(SHORTEST_GAP, LONGEST_GAP);
+        self.gap = (seen.max(longer) * factor).clamp(SHORTEST_GAP, LONGEST_GAP);
         self.refusal = Some(Refusal {
             until: now + pause.min(SECOND),
             taken: self.taken,
             least: longer.max(SHORTEST_GAP),
+            factor,
         });
         self.changed = now;
         self.calm = 0;

@@ -1,4 +1,4 @@
-//! Limits the requests to each endpoint, as Stripe does. <https://docs.stripe.com/rate-limits>
+//! Limits the requests to each endpoint and to the account, as Stripe does. <https://docs.stripe.com/rate-limits>
 
 use std::{
     collections::HashMap,
@@ -18,6 +18,10 @@ use super::store::now;
 
 /// Stripe allows fewer searches than other requests.
 const SEARCHES: u32 = 20;
+
+/// An account gets 100 requests a second, and an endpoint 25.
+const ACCOUNT_FACTOR: u32 = 4;
+const ACCOUNT: &str = "account";
 
 /// The requests to an endpoint in the current second.
 #[derive(Clone, Copy, Default)]
@@ -47,6 +51,8 @@ impl Limit {
         };
         if endpoint.ends_with("/search") {
             most = most.min(SEARCHES);
+        } else if endpoint == ACCOUNT {
+            most = most.saturating_mul(ACCOUNT_FACTOR);
         }
         let second = now();
         let mut counts = self.counts.lock().unwrap_or_else(PoisonError::into_inner);
@@ -71,15 +77,16 @@ pub(super) async fn check(State(limit): State<Limit>, request: Request, next: Ne
     );
     metrics::counter!("payment_sandbox_requests_total", "endpoint" => endpoint.clone())
         .increment(1);
-    if !limit.is_over(endpoint) {
+    let reason = if limit.is_over(endpoint) {
+        "endpoint-rate"
+    } else if limit.is_over(ACCOUNT.to_owned()) {
+        "global-rate"
+    } else {
         return next.run(request).await;
-    }
+    };
     let message = "Request rate limit exceeded. Send fewer requests, and repeat this one later.";
     let error = json!({"type": "invalid_request_error", "code": "rate_limit", "message": message});
-    let headers = [
-        ("retry-after", "1"),
-        ("stripe-rate-limited-reason", "endpoint-rate"),
-    ];
+    let headers = [("retry-after", "1"), ("stripe-rate-limited-reason", reason)];
     (
         StatusCode::TOO_MANY_REQUESTS,
         headers,
