@@ -147,7 +147,8 @@ impl Settlement {
         }
     }
 
-    /// The money that the shop has refunded for changes that PostgreSQL has lost. From now on, it counts
+    /// The money that the shop has refunded for changes that PostgreSQL has lost, and staff have not
+    /// repeated. From now on, it counts
     /// in the order's balance.
     pub(crate) async fn unknown_refunds(&self, order: OrderId) -> Result<i64, SettlementError> {
         let known = self.store.find(order).await?;
@@ -165,12 +166,21 @@ impl Settlement {
             // A cancellation before the capture has voided the payment.
             false => self.check(order).await?,
         }
-        let stored =
-            sqlx::query_scalar::<_, Uuid>("select id from order_effect where order_id = $1");
+        let stored = sqlx::query_as::<_, (Uuid, i64)>(
+            "select id, case when body ->> 'offset' = 'at_provider' then (body -> 'amount' ->> 'amount')::bigint else 0 end
+             from order_effect where order_id = $1",
+        );
         let stored = within(stored.bind(order.uuid()).fetch_all(&self.store.sql)).await?;
-        let refunds = outflow.refunds.iter();
-        let unknown = refunds.filter(|(id, _)| id.is_some_and(|id| !stored.contains(&id)));
-        Ok(unknown.map(|(_, amount)| amount).sum())
+        let is_stored = |id: Uuid| stored.iter().any(|row| row.0 == id);
+        let sum = |counts: &dyn Fn(Option<Uuid>) -> bool| -> i64 {
+            let refunds = outflow.refunds.iter().filter(|(id, _)| counts(*id));
+            refunds.map(|(_, amount)| amount).sum()
+        };
+        let lost = sum(&|id| id.is_some_and(|id| !is_stored(id)));
+        // What staff have repeated after an earlier loss is settled. A second repeat would pay it.
+        let repeated: i64 = stored.iter().map(|row| row.1).sum();
+        let unsettled = lost + sum(&|id| id.is_none()) - repeated;
+        Ok(unsettled.clamp(0, lost))
     }
 
     /// See [`offsets`].

@@ -353,6 +353,30 @@ async fn staff_repeat_what_postgresql_has_lost_and_nothing_doubles() {
     world.process.settle().await;
     assert_eq!(world.books().await, before.books);
     world.repeats_no_number(&before).await;
+
+    // A second loss, of one sale. What staff have repeated is not asked of them again.
+    world.process.kill();
+    let old_database = copy(&world.shop.running).await;
+    world.process = world.shop.orders(None).await;
+    let shopper = new_guest(&world.process);
+    shopper.fill(&[("KEY", 1)]).await;
+    let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
+    super::until_acknowledged(&world.shop.running, order_of(&bought)).await;
+    world.process.kill();
+    world.shop.running.database_url = old_database;
+    world.process = world.shop.orders(None).await;
+    let running = &world.shop.running;
+    let has_second_loss = async || running.count("database_loss").await == 2;
+    until("the second comparison", has_second_loss).await;
+    world.until_held().await;
+    for order in before.books.orders.keys() {
+        let shown = world.staff().read(&format!("orders/{order}")).await;
+        let tags = shown["tags"].as_array();
+        assert!(
+            tags.is_none_or(|tags| !tags.contains(&json!(REPEAT_TAG))),
+            "{shown}"
+        );
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
