@@ -3,6 +3,7 @@
 use std::time::{Duration, Instant};
 
 use orders_db::{Connections, low_priority};
+use orders_records::Settlement;
 use storefront_service::jobs::{Job, Jobs};
 use time::OffsetDateTime;
 
@@ -58,8 +59,8 @@ fn start_payments(jobs: &mut Jobs, payments: &PaymentRecovery) {
     jobs.start_beside_primary(
         "captures",
         "payments are not captured",
-        payments,
-        PaymentRecovery::run_captures,
+        &payments.settlement,
+        low_priority(Settlement::run_captures),
     );
     jobs.start(
         "payments",

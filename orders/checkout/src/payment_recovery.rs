@@ -1,16 +1,15 @@
-//! Finishes payments that their checkouts left behind: captures the payments of recorded orders,
-//! and confirms or voids authorised payments without an order.
+//! Finishes payments that their checkouts left behind: confirms or voids authorised payments
+//! without an order.
 
 use std::time::Duration;
 
-use futures_util::{StreamExt, stream};
 use inventory_api::{Consistency, ReservationState};
 use orders_db::DatabaseError;
 use orders_payments::{PaymentState, Subject};
-use orders_records::{Due, Recorded, Settlement, Taken, look_again};
+use orders_records::{Recorded, Settlement, Taken, look_again};
 use storefront_service::{
     background_context,
-    jobs::{Job, Progress, finish_item, skip_failed},
+    jobs::{Job, Progress, skip_failed},
 };
 use storefront_types::OrderId;
 
@@ -19,17 +18,14 @@ use crate::{
     hold_contacts::HoldContacts,
 };
 
-/// Pause between two passes.
-const POLL_INTERVAL: Duration = Duration::from_secs(2);
+/// Pause before the first look.
+const FIRST_PAUSE: Duration = Duration::from_secs(2);
 
 /// Pause between two looks for payments that wait for their first parcel, or for old events.
 const CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 /// Orders at a time.
 pub(crate) const PARALLEL: usize = 8;
-
-/// Captures of one pass. They take a few seconds.
-const CAPTURES_PER_PASS: usize = 200;
 
 #[derive(Clone)]
 pub struct PaymentRecovery {
@@ -43,13 +39,8 @@ pub struct PaymentRecovery {
 
 impl PaymentRecovery {
     /// Never ends.
-    pub(crate) async fn run_captures(self, job: Job) {
-        job.every(POLL_INTERVAL, || self.capture_due()).await;
-    }
-
-    /// Never ends.
     pub(crate) async fn run_checks(self, job: Job) {
-        job.pause(POLL_INTERVAL).await;
+        job.pause(FIRST_PAUSE).await;
         job.every(CHECK_INTERVAL, || self.check_waiting()).await;
     }
 
@@ -65,47 +56,6 @@ impl PaymentRecovery {
 
     fn settlement(&self) -> &Settlement {
         &self.settlement
-    }
-
-    async fn capture_due(&self) -> Result<(), DatabaseError> {
-        // Few at a time, so that each capture ends long before its lease.
-        for _ in 0..CAPTURES_PER_PASS / PARALLEL {
-            let settlement = self.settlement();
-            let due = settlement
-                .store
-                .claim(settlement.payments.name(), PARALLEL as i64)
-                .await?;
-            let is_last = due.len() < PARALLEL;
-            stream::iter(due)
-                .for_each_concurrent(PARALLEL, |due| async move { self.capture(&due).await })
-                .await;
-            if is_last {
-                break;
-            }
-        }
-        Ok(())
-    }
-
-    async fn capture(&self, due: &Due) {
-        let Err(error) = self
-            .settlement()
-            .capture(due.order, due.reference.as_deref())
-            .await
-        else {
-            return;
-        };
-        tracing::info!(%error, order = %due.order, attempts = due.attempts, "a payment is not captured yet");
-        skip_failed::<()>(due.order, Err(&error));
-        // If this fails, the next attempt begins when the lease ends.
-        let is_due_again = self
-            .settlement()
-            .store
-            .put_off(due, &error.to_string())
-            .await;
-        if finish_item(due.order, is_due_again) == Some(false) {
-            tracing::error!(order = %due.order, "a capture failed too often; see GET /admin/v1/payments");
-            metrics::counter!("orders_payments_failed_total", "reason" => "given_up").increment(1);
-        }
     }
 
     /// Looks for payments that the provider cancelled before their goods were shipped. Its webhook

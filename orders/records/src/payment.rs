@@ -1,5 +1,6 @@
 //! The payments of recorded orders: captures and refunds.
 
+mod capture_queue;
 pub(crate) mod captures;
 mod offsets;
 pub(crate) mod settlement;

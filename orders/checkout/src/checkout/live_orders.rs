@@ -31,19 +31,8 @@ impl Orders for LiveOrders {
         self.acknowledger.recorded(id.into());
         fault::after("acknowledge");
         if captures_now {
-            let settlement = self.settlement.clone();
             let is_far = *self.is_far.borrow();
-            // The shopper need not wait for it. The recovery captures what this does not.
-            tokio::spawn(async move {
-                // From another continent, a capture would lock the order for seconds.
-                let done = match is_far {
-                    true => settlement.store.make_due(id).await.map_err(Into::into),
-                    false => settlement.capture(id, reference.as_deref()).await.map(drop),
-                };
-                if let Err(error) = done {
-                    tracing::info!(%error, order = %id, "a payment is not captured yet; the recovery will do it");
-                }
-            });
+            self.settlement.capture_soon(id, reference, is_far);
         }
         Ok(())
     }

@@ -1,7 +1,11 @@
 //! Returns units to stock and money to shoppers after a cancellation or a return. Repeats each
 //! effect until it succeeds: the inventory and the payment provider know it by its id.
 
-use std::time::Duration;
+use std::{
+    collections::HashSet,
+    sync::{Mutex, MutexGuard, PoisonError},
+    time::Duration,
+};
 
 use inventory_api::{
     BatchRequest, CommandRequest, Consistency, CorrectRequest, Correction, InventoryClient,
@@ -14,9 +18,9 @@ use orders_pricing::gift_card_of;
 use sqlx::types::Json;
 use storefront_service::{
     background_context,
-    jobs::{Job, finish_item, skip_failed},
+    jobs::{Concurrency, FreeSlots, Job, Load, Queue, finish_item, run_queue, skip_failed},
 };
-use storefront_types::{CallContext, LocationId, OrderId, Quantity, Sku};
+use storefront_types::{CallContext, LocationId, OrderId, Quantity, Sku, enum_names};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -30,11 +34,20 @@ use crate::{
     gift_cards::Balances, origins, places, receipt_id, spread, unpaid,
 };
 
-/// Pause between two passes, unless a new effect wakes the task earlier.
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+/// The payment provider does one kind of effect, and the inventory the other.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Kind {
+    Refund,
+    Restock,
+}
 
-/// Effects of one pass. Each takes a few milliseconds.
-const BATCH_SIZE: i64 = 50;
+enum_names!(Kind, Refund = "refund", Restock = "restock");
+
+/// A refund takes two or three calls. At 400 ms each, these are 50 refunds a second.
+const REFUND_SLOTS: usize = 64;
+
+/// A restock takes a few milliseconds, or one round trip to the inventory's leader.
+const RESTOCK_SLOTS: usize = 32;
 
 /// Other instances leave a claimed effect alone for this time. If the instance dies, the effect
 /// waits as long. Two instances may try a slow effect at the same time, which is harmless.
@@ -82,6 +95,8 @@ enum NotDone {
     AfterCapture,
     #[error("PostgreSQL has not been compared with the inventory since its start")]
     Uncompared,
+    #[error("shoppers use up the payment provider's rate limit")]
+    RateLimited,
 }
 
 /// An effect that needs no further attempt.
@@ -93,6 +108,14 @@ struct Done {
 }
 
 impl NotDone {
+    /// Nothing has failed, so operators see no error.
+    fn is_usual(&self) -> bool {
+        matches!(
+            self,
+            Self::AfterCapture | Self::Uncompared | Self::RateLimited
+        )
+    }
+
     fn wait_s(&self, effect: &Claimed) -> i64 {
         let longest_s = match effect.body {
             EffectBody::Refund { .. } => MAX_REFUND_WAIT_S,
@@ -101,7 +124,7 @@ impl NotDone {
         match self {
             Self::Accepted => ACCEPTED_S,
             Self::AfterCapture => MAX_WAIT_S,
-            Self::Uncompared => 1,
+            Self::Uncompared | Self::RateLimited => 1,
             Self::Database(_) | Self::Later(_) => {
                 (1_i64 << effect.attempts.clamp(0, 20)).min(longest_s)
             }
@@ -113,44 +136,86 @@ fn later(error: impl std::fmt::Display) -> NotDone {
     NotDone::Later(error.to_string())
 }
 
-impl Effects {
-    pub(crate) async fn run(self, job: Job) {
-        loop {
-            job.pause_until(POLL_INTERVAL, self.states.wanted.notified())
-                .await;
-            while let Some(1..) = job.note(self.pass().await) {}
-        }
+struct EffectQueue<'a> {
+    effects: &'a Effects,
+    /// A refund at a slow provider can outlast its lease.
+    in_flight: Mutex<HashSet<Uuid>>,
+}
+
+impl EffectQueue<'_> {
+    fn in_flight(&self) -> MutexGuard<'_, HashSet<Uuid>> {
+        let in_flight = self.in_flight.lock();
+        in_flight.unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+impl Queue for EffectQueue<'_> {
+    type Party = Kind;
+    type Item = Claimed;
+    type Outcome = ();
+    type Error = DatabaseError;
+
+    const POLL_INTERVAL: Duration = Duration::from_secs(1);
+
+    fn concurrency(&self, kind: &Self::Party) -> Concurrency {
+        Concurrency::fixed(match kind {
+            Kind::Refund => REFUND_SLOTS,
+            Kind::Restock => RESTOCK_SLOTS,
+        })
     }
 
-    /// Tries the effects that are due and returns their number.
-    pub(crate) async fn pass(&self) -> Result<usize, DatabaseError> {
-        let claimed = claim(&self.states.sql).await?;
-        for effect in &claimed {
-            match self.bring_about(effect).await {
-                Ok(result) => {
-                    metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "done").increment(1);
-                    skip_failed(effect.order, done(&self.states.sql, effect, result).await);
-                }
-                Err(waits @ (NotDone::AfterCapture | NotDone::Uncompared)) => {
-                    skip_failed(
-                        effect.order,
-                        put_off(&self.states.sql, effect, &waits).await,
-                    );
-                }
-                Err(error) => {
-                    tracing::warn!(%error, order = %effect.order, kind = effect.body.kind(), "an effect of an order is tried again later");
-                    metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "later").increment(1);
-                    skip_failed(
-                        effect.order,
-                        put_off(&self.states.sql, effect, &error).await,
-                    );
-                    if !matches!(error, NotDone::Accepted) {
-                        skip_failed::<()>(effect.order, Err(error));
-                    }
+    async fn claim(
+        &self,
+        free: &FreeSlots<Self::Party>,
+    ) -> Result<Vec<(Self::Party, Claimed)>, DatabaseError> {
+        let slots = [Kind::Refund, Kind::Restock].map(|kind| (kind, free.of(self, &kind)));
+        let in_flight = Vec::from_iter(self.in_flight().iter().copied());
+        let claimed = claim(&self.effects.states.sql, slots, &in_flight).await?;
+        let ids = claimed.iter().map(|effect| effect.id);
+        self.in_flight().extend(ids);
+        let with_kind = |effect: Claimed| match effect.body {
+            EffectBody::Refund { .. } => (Kind::Refund, effect),
+            EffectBody::Restock { .. } => (Kind::Restock, effect),
+        };
+        Ok(claimed.into_iter().map(with_kind).collect())
+    }
+
+    async fn process(&self, effect: Claimed) -> ((), Load) {
+        self.effects.attempt(&effect).await;
+        self.in_flight().remove(&effect.id);
+        ((), Load::Coping)
+    }
+}
+
+impl Effects {
+    pub(crate) async fn run(self, job: Job) {
+        let queue = EffectQueue {
+            effects: &self,
+            in_flight: Mutex::default(),
+        };
+        run_queue(&job, &queue, &self.states.wanted).await;
+    }
+
+    /// Stores the outcome alone, because its triggers write to the order's other rows.
+    async fn attempt(&self, effect: &Claimed) {
+        let sql = &self.states.sql;
+        match self.bring_about(effect).await {
+            Ok(result) => {
+                metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "done").increment(1);
+                skip_failed(effect.order, done(sql, effect, result).await);
+            }
+            Err(waits) if waits.is_usual() => {
+                skip_failed(effect.order, put_off(sql, effect, &waits).await);
+            }
+            Err(error) => {
+                tracing::warn!(%error, order = %effect.order, kind = effect.body.kind(), "an effect of an order is tried again later");
+                metrics::counter!("orders_effects_total", "kind" => effect.body.kind(), "outcome" => "later").increment(1);
+                skip_failed(effect.order, put_off(sql, effect, &error).await);
+                if !matches!(error, NotDone::Accepted) {
+                    skip_failed::<()>(effect.order, Err(error));
                 }
             }
         }
-        Ok(claimed.len())
     }
 
     async fn bring_about(&self, effect: &Claimed) -> Result<Done, NotDone> {
@@ -238,6 +303,7 @@ impl Effects {
                         refusal: Some(why),
                     }),
                     Ok(refund::Outcome::AfterCapture) => Err(NotDone::AfterCapture),
+                    Ok(refund::Outcome::RateLimited) => Err(NotDone::RateLimited),
                     Err(error) => Err(NotDone::Later(error)),
                 }
             }
@@ -462,30 +528,45 @@ impl Effects {
     }
 }
 
-async fn claim(sql: &Connections) -> Result<Vec<Claimed>, DatabaseError> {
-    within(async {
-        let rows = sqlx::query!(
-            r#"update order_effect set attempts = attempts + 1, next_attempt_at = now() + $2::bigint * interval '1 second'
-               where id in (select id from order_effect where done_at is null and next_attempt_at <= now()
-                            order by next_attempt_at limit $1 for update skip locked)
-               returning id, order_id, version, body, attempts"#,
-            BATCH_SIZE,
-            LEASE_S,
-        );
-        let rows = rows.fetch_all(sql).await?.into_iter();
-        Ok(rows
-            .filter_map(|row| {
-                Some(Claimed {
-                    id: row.id,
-                    order: OrderId::new(row.order_id),
-                    version: row.version,
-                    body: finish_item(row.order_id, serde_json::from_value(row.body))?,
-                    attempts: row.attempts,
-                })
-            })
-            .collect())
-    })
-    .await
+/// Leases up to `slots` due effects of each kind.
+///
+/// An order's refunds keep their sequence, and so do its restocks of one SKU: each reads what the
+/// earlier ones did. An effect that is postponed for longer than a lease holds back no other.
+async fn claim(
+    sql: &Connections,
+    slots: [(Kind, i64); 2],
+    in_flight: &[Uuid],
+) -> Result<Vec<Claimed>, DatabaseError> {
+    let claim = sqlx::query_as::<_, (Uuid, Uuid, i32, serde_json::Value, i32)>(
+        "update order_effect set attempts = attempts + 1, next_attempt_at = now() + $3::bigint * interval '1 second'
+         where id = any(array(
+             select due.id from unnest($1::text[], $2::bigint[]) as free (kind, slots), lateral (
+                 select id from order_effect effect
+                 where effect.kind = free.kind and done_at is null and next_attempt_at <= now() and id <> all($4)
+                     and (select not coalesce(bool_or(
+                              earlier.done_at is null and earlier.next_attempt_at <= clock_timestamp() + $3::bigint * interval '1 second'
+                              and earlier.kind = effect.kind and earlier.body -> 'sku' is not distinct from effect.body -> 'sku'
+                              and (earlier.version, earlier.id) < (effect.version, effect.id)), false)
+                          from order_effect earlier where earlier.order_id = effect.order_id)
+                 order by next_attempt_at limit free.slots for update skip locked) due))
+         returning id, order_id, version, body, attempts",
+    );
+    let claim = claim
+        .bind(slots.map(|(kind, _)| kind.as_str()))
+        .bind(slots.map(|(_, slots)| slots))
+        .bind(LEASE_S)
+        .bind(in_flight);
+    let rows = within(claim.fetch_all(sql)).await?.into_iter();
+    let claimed = rows.filter_map(|(id, order, version, body, attempts)| {
+        Some(Claimed {
+            id,
+            order: OrderId::new(order),
+            version,
+            body: finish_item(order, serde_json::from_value(body))?,
+            attempts,
+        })
+    });
+    Ok(claimed.collect())
 }
 
 /// The ids of a plan's receipts contain its time. If a failover of PostgreSQL loses a plan, the next
@@ -583,8 +664,7 @@ async fn put_off(
     error: &NotDone,
 ) -> Result<(), DatabaseError> {
     let wait_s = error.wait_s(effect);
-    let error =
-        (!matches!(error, NotDone::AfterCapture | NotDone::Uncompared)).then(|| error.to_string());
+    let error = (!error.is_usual()).then(|| error.to_string());
     let update = sqlx::query!(
         "update order_effect set last_error = $2, next_attempt_at = now() + $3::bigint * interval '1 second' where id = $1 and done_at is null",
         effect.id,

@@ -1,7 +1,7 @@
 //! Refunds a payment at the provider.
 
 use orders_api::RefundState;
-use orders_payments::Refund;
+use orders_payments::{PaymentError, Refund};
 
 use crate::payment::settlement::{GivenBack, Settlement, SettlementError};
 
@@ -22,6 +22,8 @@ pub(crate) enum Outcome {
     Refused(String),
     /// See [`GivenBack::AfterCapture`].
     AfterCapture,
+    /// The provider takes no more requests at this moment.
+    RateLimited,
 }
 
 #[derive(Clone)]
@@ -47,6 +49,9 @@ impl Refunds {
                     error @ (SettlementError::RefundRefused(_) | SettlementError::OtherProvider(_)),
                 ) => {
                     return Ok(Outcome::Refused(error.to_string()));
+                }
+                Err(SettlementError::Payment(PaymentError::Busy(_))) => {
+                    return Ok(Outcome::RateLimited);
                 }
                 given => given.map_err(|error| error.to_string())?,
             },
