@@ -49,8 +49,9 @@ const DOCUMENTS: &str = "
     select order_id, kind, version, content ->> 'currency', (content ->> 'total')::bigint, true
     from seller_document where order_id = any($1)";
 
+/// The snapshot can have rows that are newer than the start of its transaction, `now()`.
 const QUEUED: &str =
-    "select order_id, try_after > now() from document_due where order_id = any($1)";
+    "select order_id, try_after > statement_timestamp() from document_due where order_id = any($1)";
 
 const TESTS: &str = "select id from shop_order where id = any($1) and is_test";
 
