@@ -93,7 +93,7 @@ defaults
 listen postgres
     bind {host}:{port}
     option httpchk
-    http-check send meth GET uri /primary
+    http-check send meth OPTIONS uri /primary
     http-check expect status 200
     default-server check inter 1s fastinter 300ms downinter 500ms rise 1 fall 2 on-marked-down shutdown-sessions
 {servers}frontend admin
