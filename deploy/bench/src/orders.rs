@@ -223,6 +223,7 @@ async fn burst(
     bench.figures.push(recovery.at_most(MAX_WAIT.as_secs_f64()));
     until_empty(queues).await?;
     bench.figures.extend(traffic.waits(BURST));
+    sleep(LATE_WRITES).await;
     Ok(())
 }
 
