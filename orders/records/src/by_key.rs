@@ -6,8 +6,8 @@
 //! need their values.
 
 /// `$1` as an id. `concat` is stable, so the executor chooses the partition at its start. A subquery
-/// would make it open all of them.
-pub(crate) const ID_PARAMETER: &str = "concat($1::uuid)::uuid";
+/// would make it open all of them. `nullif` is for sqlx, which explains queries with null.
+pub(crate) const ID_PARAMETER: &str = "nullif(concat($1::uuid), '')::uuid";
 
 /// `$1` as an array of ids, whose length the planner does not know.
 pub(crate) const IDS_PARAMETER: &str = "(select $1::uuid[])";

@@ -81,7 +81,7 @@ impl PaymentStore {
                 from payment, (select sum((body #>> '{amount,amount}')::bigint)::bigint as waiting from order_effect
                                where order_id = $1 and kind = 'refund' and done_at is null) refunds
                 where order_id = $1 and waiting > 0) as "amount: Json<Money>"
-               from shop_order where id = concat($1::uuid)::uuid"#,
+               from shop_order where id = nullif(concat($1::uuid), '')::uuid"#,
             order.uuid(),
             reference,
         );

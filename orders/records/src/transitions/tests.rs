@@ -165,7 +165,7 @@ async fn an_unreadable_order_fails_alone_in_a_batch() {
 #[tokio::test(flavor = "multi_thread")]
 async fn statements_by_key_keep_their_plans_with_years_of_partitions() {
     /// PostgreSQL plans the first five calls of each statement anew.
-    const CALLS: u128 = 8;
+    const CALLS: u32 = 8;
     const YEAR: Duration = Duration::from_secs(365 * 24 * 60 * 60);
     let states = fresh().await;
     for quarter in 0..12 {
@@ -174,7 +174,7 @@ async fn statements_by_key_keep_their_plans_with_years_of_partitions() {
     }
     let payments = PaymentStore::new(states.sql.clone());
     for nth in 1..=CALLS {
-        let id = card_order(&states, nth).await;
+        let id = card_order(&states, nth.into()).await;
         recorder::committed(&states.sql, &[id.uuid()])
             .await
             .unwrap();
@@ -190,7 +190,7 @@ async fn statements_by_key_keep_their_plans_with_years_of_partitions() {
          where generic_plans + custom_plans = $1 and statement like '%shop_order%'",
     );
     let plans = plans
-        .bind(CALLS as i64)
+        .bind(i64::from(CALLS))
         .fetch_all(&states.sql)
         .await
         .unwrap();
