@@ -9,4 +9,5 @@ mod membership;
 mod real_shop;
 mod region_outage;
 mod released_shop;
+mod statements;
 mod themes_and_cards;

@@ -49,7 +49,7 @@ pub(crate) struct Running {
     pub(crate) file: PathBuf,
     pub(crate) control: Control,
     /// Stops the topology at the end of the test. `None` if tests share the topology.
-    _own: Option<Own>,
+    own: Option<Own>,
     _turn: Option<SemaphorePermit<'static>>,
 }
 
@@ -104,7 +104,7 @@ impl Running {
         Self {
             file,
             control,
-            _own: None,
+            own: None,
             _turn: turn,
         }
     }
@@ -131,14 +131,14 @@ impl Running {
             spawn_blocking(move || Supervisor::start(at, &spec, Programs::built(false)).unwrap())
                 .await
                 .unwrap();
-        let _own = Some(Own {
+        let own = Some(Own {
             supervisor,
             directory,
         });
         Self {
             file,
             control: dir.control().unwrap(),
-            _own,
+            own,
             _turn: Some(turn),
         }
     }
@@ -247,6 +247,11 @@ impl Running {
 
     pub(crate) fn topology(&self) -> Topology {
         self.control.status().unwrap()
+    }
+
+    /// Only a test with its own topology has one.
+    pub(crate) fn supervisor(&self) -> &Supervisor {
+        &self.own.as_ref().unwrap().supervisor
     }
 
     /// A file in the shop's data folder.
