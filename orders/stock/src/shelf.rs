@@ -17,7 +17,12 @@ use orders_records::{
     origins::{self, Origin},
     places,
 };
-use sqlx::types::Json;
+use sqlx::{
+    FromRow, Postgres,
+    postgres::{PgArguments, PgRow},
+    query::QueryAs,
+    types::Json,
+};
 use storefront_service::{background_context, database::is_transient};
 use storefront_types::{LocationId, OrderId, Sku};
 use time::OffsetDateTime;
@@ -25,6 +30,12 @@ use uuid::Uuid;
 
 /// Cancellations, deliveries and picking lists also work without the inventory, so they wait only this long.
 pub(crate) const OPTIONAL_READ_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// Half a million lines take seconds while they are not in memory, or wait for a vacuum.
+pub(crate) const LARGE_READ_TIMEOUT: Duration = Duration::from_secs(6);
+
+/// The SQLSTATE of a statement timeout.
+const QUERY_CANCELED: &str = "57014";
 
 /// Requests to the inventory for the origins of orders, at the same time.
 const LOOK_UPS: usize = 4;
@@ -66,7 +77,7 @@ const SUMS: &str = "
             from commitment where sku = asked.sku and units > 0 and order_id not in (select unnest($4::uuid[]))
             group by location) here";
 
-#[derive(sqlx::FromRow)]
+#[derive(FromRow)]
 struct Sum {
     sku: String,
     location: String,
@@ -334,13 +345,14 @@ impl ShelfReader {
         let left_out: Vec<Uuid> = unrecorded.iter().map(|sale| sale.id.uuid()).collect();
         // A move changes the stock before its order, and a cancellation afterwards.
         let mut restocking = self.restocking(&names).await?;
-        let sums = sqlx::query_as::<_, Sum>(SUMS).persistent(false);
-        let sums = sums
-            .bind(&names)
-            .bind(most_listed)
-            .bind(read_at)
-            .bind(left_out);
-        let sums = within(sums.fetch_all(&self.sql)).await?;
+        let sums = self.fetch_large(|| {
+            let sums = sqlx::query_as::<_, Sum>(SUMS).persistent(false);
+            sums.bind(&names)
+                .bind(&most_listed)
+                .bind(read_at)
+                .bind(&left_out)
+        });
+        let sums = sums.await?;
         restocking.extend(self.restocking(&names).await?);
         for sku in restocking {
             if let Some(shelf) = shelves.named(&sku) {
@@ -367,6 +379,35 @@ impl ShelfReader {
             }
         }
         Ok(shelves)
+    }
+
+    /// Runs a read of all lines of some SKUs. If it exceeds the usual timeout, it runs again with a longer
+    /// one, which takes three more round trips.
+    pub(crate) async fn fetch_large<'q, T>(
+        &self,
+        query: impl Fn() -> QueryAs<'q, Postgres, T, PgArguments>,
+    ) -> Result<Vec<T>, DatabaseError>
+    where
+        T: Send + Unpin + for<'r> FromRow<'r, PgRow>,
+    {
+        match within(query().fetch_all(&self.sql)).await {
+            Err(DatabaseError::Sql(sqlx::Error::Database(error)))
+                if error.code().is_some_and(|code| code == QUERY_CANCELED) => {}
+            result => return result,
+        }
+        let query = query();
+        let read = async move {
+            let mut transaction = self.sql.begin().await?;
+            let longer = sqlx::query("select set_config('statement_timeout', $1, true)");
+            let longer = longer.bind(LARGE_READ_TIMEOUT.as_millis().to_string());
+            longer.execute(&mut *transaction).await?;
+            let rows = query.fetch_all(&mut *transaction).await?;
+            transaction.commit().await?;
+            Ok::<_, DatabaseError>(rows)
+        };
+        let after = LARGE_READ_TIMEOUT;
+        let read = tokio::time::timeout(after, Box::pin(read)).await;
+        read.unwrap_or(Err(DatabaseError::NoAnswer { after }))
     }
 
     /// The SKUs with an unfinished restock, write-off or move.

@@ -2,7 +2,7 @@
 //! units of a location.
 
 use inventory_api::{MAX_IN_ADVANCE, Stock};
-use orders_db::{DatabaseError, within};
+use orders_db::DatabaseError;
 use orders_outbox::UnitsAt;
 use sqlx::AssertSqlSafe;
 use storefront_types::{LocationId, OrderId, Sku};
@@ -211,35 +211,37 @@ impl ShelfReader {
             Wanted::Oldest(_) => oldest(from_oldest),
         };
         let asked = || lacks.iter().map(|lack| (lack, &*shelves[lack.shelf]));
-        let newest = shelves.iter().flat_map(|shelf| &shelf.newest);
-        // Dynamic SQL: the tests in `open_lines` run each of the three statements.
-        let lines = sqlx::query_as(AssertSqlSafe(statement))
-            .persistent(false)
-            .bind(Vec::from_iter(
-                asked().map(|(_, shelf)| shelf.stock.sku.as_str()),
-            ))
-            .bind(Vec::from_iter(
-                asked().map(|(lack, _)| lack.location.as_str()),
-            ))
-            .bind(Vec::from_iter(
-                asked().map(|(lack, _)| lack.units.cast_signed()),
-            ))
-            .bind(Vec::from_iter(
-                asked().map(|(lack, _)| lack.covered.cast_signed()),
-            ))
-            .bind(Vec::from_iter(asked().map(|(lack, shelf)| {
-                shelf.first_location() == Some(&lack.location)
-            })))
-            .bind(Vec::from_iter(
-                asked().map(|(_, shelf)| !shelf.has_several_locations()),
-            ))
-            .bind(Vec::from_iter(asked().map(|(_, shelf)| shelf.read_at)))
-            .bind(Vec::from_iter(newest.map(|sale| sale.order.uuid())));
-        let lines = match wanted {
-            Wanted::Order(order) => lines.bind(order.uuid()),
-            Wanted::Oldest(most) => lines.bind(i64::from(most)),
+        let lines = || {
+            let newest = shelves.iter().flat_map(|shelf| &shelf.newest);
+            // Dynamic SQL: the tests in `open_lines` run each of the three statements.
+            let lines = sqlx::query_as(AssertSqlSafe(statement.clone()))
+                .persistent(false)
+                .bind(Vec::from_iter(
+                    asked().map(|(_, shelf)| shelf.stock.sku.as_str()),
+                ))
+                .bind(Vec::from_iter(
+                    asked().map(|(lack, _)| lack.location.as_str()),
+                ))
+                .bind(Vec::from_iter(
+                    asked().map(|(lack, _)| lack.units.cast_signed()),
+                ))
+                .bind(Vec::from_iter(
+                    asked().map(|(lack, _)| lack.covered.cast_signed()),
+                ))
+                .bind(Vec::from_iter(asked().map(|(lack, shelf)| {
+                    shelf.first_location() == Some(&lack.location)
+                })))
+                .bind(Vec::from_iter(
+                    asked().map(|(_, shelf)| !shelf.has_several_locations()),
+                ))
+                .bind(Vec::from_iter(asked().map(|(_, shelf)| shelf.read_at)))
+                .bind(Vec::from_iter(newest.map(|sale| sale.order.uuid())));
+            match wanted {
+                Wanted::Order(order) => lines.bind(order.uuid()),
+                Wanted::Oldest(most) => lines.bind(i64::from(most)),
+            }
         };
-        within(lines.fetch_all(&self.sql)).await
+        self.fetch_large(lines).await
     }
 }
 

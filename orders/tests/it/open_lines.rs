@@ -49,7 +49,6 @@ impl Shop {
              insert into order_origin select new, lines from copy, order_origin where order_id = '{order}'"
         );
         self.running.execute(&copy).await;
-        self.running.execute("vacuum analyze commitment").await;
     }
 
     fn copy(&self, nth: u32) -> String {

@@ -19,12 +19,13 @@ use storefront_types::{
     COUPON_PREFIX, GIFT_CARD_PREFIX, INVENTORY_TEST_PREFIX, Page, Problem, ProblemType, SellerId,
     Sku, TEST_PREFIX,
 };
+use tokio::time::timeout;
 use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     app::App,
     history::{StockMovement, is_listed},
-    shelf::Shelf,
+    shelf::{LARGE_READ_TIMEOUT, Shelf},
     uncovered::Wanted,
 };
 
@@ -266,14 +267,15 @@ impl App {
         let skus: Vec<Sku> = stocks.iter().map(|stock| stock.sku.clone()).collect();
         let read = async {
             let reader = self.shelves();
-            let mut shelves = reader.read(&skus).await?;
+            let balances = timeout(SHELVES_TIMEOUT, reader.balances(&skus)).await??;
+            let mut shelves = reader.add_commitments(balances).await?;
             let all = shelves.by_sku.values_mut().collect();
             reader
                 .find_uncovered(all, Wanted::Oldest(MAX_UNCOVERED))
                 .await?;
             anyhow::Ok((shelves, self.stock.closed_locations().await?))
         };
-        match tokio::time::timeout(SHELVES_TIMEOUT, read).await {
+        match timeout(SHELVES_TIMEOUT + LARGE_READ_TIMEOUT, read).await {
             Ok(Ok((shelves, closed))) => skus
                 .iter()
                 .map(|sku| shown(&shelves.by_sku[sku], &closed))
