@@ -9,7 +9,8 @@ create index message_due on message (message_party(channel, recipient), next_at)
 create function event_number(event_id text) returns bigint language sql immutable as $$
     select case when split_part(event_id, ':', 2) ~ '^[0-9]{1,18}$' then split_part(event_id, ':', 2)::bigint end
 $$;
-create index webhook_delivery_of_order on webhook_delivery (split_part(event_id, ':', 1), webhook_id) where done_at is null;
+-- With `done_at is null`, a plan from the time of an empty queue could read all of `webhook_delivery_waiting` instead.
+create index webhook_delivery_of_order on webhook_delivery (split_part(event_id, ':', 1), webhook_id) where num_nulls(done_at) = 1;
 
 -- For each message, in order: `blocked`, `limited`, or null if it may be sent. Those with `counts` count towards the
 -- daily limit of their recipient; a retry counts once.

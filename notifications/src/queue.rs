@@ -362,8 +362,23 @@ impl Queue {
                 Ending::Done(_) | Ending::Retry { .. } => None,
             });
         }
+        // With `done_at is null`, a plan from the time of an empty queue would read the whole backlog.
         let finish = sqlx::query(
-            "with deleted as (delete from message where id = any($1))
+            "with deleted as (delete from message where id = any($1)),
+             -- Messages that wait for a retry move back with it. Otherwise, each claim would pass them all.
+             followers as (
+                 update message set next_at = greatest(next_at, now() + make_interval(secs => behind.pause))
+                 from (select later.id, tried.pause
+                       from unnest($2::uuid[], $4::float8[], $5::text[]) as tried (id, pause, error),
+                           lateral (select event_id, channel from message where id = tried.id limit 1) failed,
+                           lateral (select id from message
+                                    where split_part(event_id, ':', 1) = split_part(failed.event_id, ':', 1)
+                                        and split_part(event_id, ':', 3) = split_part(failed.event_id, ':', 3)
+                                        and event_number(event_id) > event_number(failed.event_id)
+                                        and channel = failed.channel and id <> all($2) and num_nulls(done_at) = 1
+                                    for update skip locked) later
+                       where tried.error is not null and tried.pause < 60) behind
+                 where message.id = behind.id)
              update message set
                  outcome = ended.outcome,
                  recipient = coalesce(ended.phone, recipient),
@@ -372,7 +387,7 @@ impl Queue {
                  last_error = case when ended.outcome is null then coalesce(ended.error, last_error) end,
                  attempts = attempts - (ended.outcome is null and ended.error is null)::int
              from unnest($2::uuid[], $3::text[], $4::float8[], $5::text[], $6::text[]) as ended (id, outcome, pause, error, phone)
-             where message.id = any($2) and message.id = ended.id and done_at is null",
+             where message.id = any($2) and message.id = ended.id and num_nulls(done_at) = 1",
         );
         finish
             .bind(deleted)

@@ -81,7 +81,7 @@ pub(crate) async fn claim(
                                   earlier.webhook_id = event.webhook_id and earlier.next_at <= clock_timestamp() + interval '1 minute'
                                   and event_number(earlier.event_id) < event_number(event.event_id)), false)
                               from webhook_delivery earlier
-                              where split_part(earlier.event_id, ':', 1) = split_part(event.event_id, ':', 1) and earlier.done_at is null)
+                              where split_part(earlier.event_id, ':', 1) = split_part(event.event_id, ':', 1) and num_nulls(earlier.done_at) = 1)
                      order by next_at limit coalesce(free.slots, $3) for update skip locked) due
                  where not is_paused))
              returning number, webhook_id, event_id, body)
@@ -112,7 +112,17 @@ pub(crate) async fn record(sql: &Pool, attempts: &[Attempt]) -> Result<(), sqlx:
                      (array['5 s', '5 min', '30 min', '2 h', '5 h', '10 h', '14 h', '20 h', '24 h'])[attempts], '0')::interval
              from unnest($1::bigint[], $2::integer[], $3::text[], $4::float8[]) as tried (number, status, response, seconds)
              where event.number = any($1) and event.number = tried.number
-             returning webhook_id, event_id, kind, attempts, done_at, tried.status, tried.response, tried.seconds),
+             returning webhook_id, event_id, kind, attempts, next_at, done_at, tried.status, tried.response, tried.seconds),
+         -- Events that wait for a retry move back with it. Otherwise, each claim would pass them all.
+         followers as (
+             update webhook_delivery set next_at = greatest(next_at, behind.retry_at)
+             from (select later.number, failed.next_at as retry_at from event failed, lateral (
+                       select number from webhook_delivery
+                       where split_part(event_id, ':', 1) = split_part(failed.event_id, ':', 1) and webhook_id = failed.webhook_id
+                           and event_number(event_id) > event_number(failed.event_id) and number <> all($1) and num_nulls(done_at) = 1
+                       for update skip locked) later
+                   where failed.done_at is null and failed.attempts = 1) behind
+             where webhook_delivery.number = behind.number),
          paused as (
              update webhook set is_paused = true, pause_reason = case when status = 410 then $5 else $6 end
              from event where webhook.id = webhook_id and not is_paused and done_at is null and (status = 410 or attempts > 9))

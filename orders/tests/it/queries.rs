@@ -202,7 +202,9 @@ async fn no_query_scans_a_large_table_and_queries_by_id_read_one_partition() {
             }
             // The id contains the month, so PostgreSQL needs to read only one partition.
             if query.sql.contains("from shop_order where id = $1")
-                || query.sql.contains("from shop_order where id = nullif(concat($1")
+                || query
+                    .sql
+                    .contains("from shop_order where id = nullif(concat($1")
                 || query.sql.contains("from order_item where order_id = $1")
             {
                 let part =

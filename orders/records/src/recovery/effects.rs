@@ -96,7 +96,7 @@ enum NotDone {
     #[error("PostgreSQL has not been compared with the inventory since its start")]
     Uncompared,
     #[error("shoppers use up the payment provider's rate limit")]
-    RateLimited,
+    RateLimited(Duration),
 }
 
 /// An effect that needs no further attempt.
@@ -112,7 +112,7 @@ impl NotDone {
     fn is_usual(&self) -> bool {
         matches!(
             self,
-            Self::AfterCapture | Self::Uncompared | Self::RateLimited
+            Self::AfterCapture | Self::Uncompared | Self::RateLimited(_)
         )
     }
 
@@ -124,7 +124,7 @@ impl NotDone {
         match self {
             Self::Accepted => ACCEPTED_S,
             Self::AfterCapture => MAX_WAIT_S,
-            Self::Uncompared | Self::RateLimited => 1,
+            Self::Uncompared | Self::RateLimited(_) => 1,
             Self::Database(_) | Self::Later(_) => {
                 (1_i64 << effect.attempts.clamp(0, 20)).min(longest_s)
             }
@@ -181,9 +181,9 @@ impl Queue for EffectQueue<'_> {
     }
 
     async fn process(&self, effect: Claimed) -> ((), Load) {
-        self.effects.attempt(&effect).await;
+        let load = self.effects.attempt(&effect).await;
         self.in_flight().remove(&effect.id);
-        ((), Load::Coping)
+        ((), load)
     }
 }
 
@@ -197,7 +197,7 @@ impl Effects {
     }
 
     /// Stores the outcome alone, because its triggers write to the order's other rows.
-    async fn attempt(&self, effect: &Claimed) {
+    async fn attempt(&self, effect: &Claimed) -> Load {
         let sql = &self.states.sql;
         match self.bring_about(effect).await {
             Ok(result) => {
@@ -206,6 +206,9 @@ impl Effects {
             }
             Err(waits) if waits.is_usual() => {
                 skip_failed(effect.order, put_off(sql, effect, &waits).await);
+                if let NotDone::RateLimited(pause) = waits {
+                    return Load::RateLimited(pause);
+                }
             }
             Err(error) => {
                 tracing::warn!(%error, order = %effect.order, kind = effect.body.kind(), "an effect of an order is tried again later");
@@ -216,6 +219,7 @@ impl Effects {
                 }
             }
         }
+        Load::Coping
     }
 
     async fn bring_about(&self, effect: &Claimed) -> Result<Done, NotDone> {
@@ -303,7 +307,7 @@ impl Effects {
                         refusal: Some(why),
                     }),
                     Ok(refund::Outcome::AfterCapture) => Err(NotDone::AfterCapture),
-                    Ok(refund::Outcome::RateLimited) => Err(NotDone::RateLimited),
+                    Ok(refund::Outcome::RateLimited(pause)) => Err(NotDone::RateLimited(pause)),
                     Err(error) => Err(NotDone::Later(error)),
                 }
             }
@@ -663,13 +667,16 @@ async fn put_off(
     effect: &Claimed,
     error: &NotDone,
 ) -> Result<(), DatabaseError> {
-    let wait_s = error.wait_s(effect);
-    let error = (!error.is_usual()).then(|| error.to_string());
-    let update = sqlx::query!(
-        "update order_effect set last_error = $2, next_attempt_at = now() + $3::bigint * interval '1 second' where id = $1 and done_at is null",
-        effect.id,
-        error.as_deref(),
-        wait_s,
+    // Waiting for the rate limit is no attempt. The first one stays: it may have sent a request.
+    let update = sqlx::query(
+        "update order_effect set last_error = $2, next_attempt_at = now() + $3::bigint * interval '1 second',
+             attempts = attempts - ($4 and attempts > 1)::integer
+         where id = $1 and done_at is null",
     );
+    let update = update
+        .bind(effect.id)
+        .bind((!error.is_usual()).then(|| error.to_string()))
+        .bind(error.wait_s(effect))
+        .bind(matches!(error, NotDone::RateLimited(_)));
     within(update.execute(sql)).await.map(drop)
 }

@@ -1,5 +1,7 @@
 //! Refunds a payment at the provider.
 
+use std::time::Duration;
+
 use orders_api::RefundState;
 use orders_payments::{PaymentError, Refund};
 
@@ -22,8 +24,8 @@ pub(crate) enum Outcome {
     Refused(String),
     /// See [`GivenBack::AfterCapture`].
     AfterCapture,
-    /// The provider takes no more requests at this moment.
-    RateLimited,
+    /// The provider takes no more requests for this time.
+    RateLimited(Duration),
 }
 
 #[derive(Clone)]
@@ -50,8 +52,8 @@ impl Refunds {
                 ) => {
                     return Ok(Outcome::Refused(error.to_string()));
                 }
-                Err(SettlementError::Payment(PaymentError::Busy(_))) => {
-                    return Ok(Outcome::RateLimited);
+                Err(SettlementError::Payment(PaymentError::Busy(pause))) => {
+                    return Ok(Outcome::RateLimited(pause));
                 }
                 given => given.map_err(|error| error.to_string())?,
             },
