@@ -5,7 +5,7 @@ from functools import partial
 
 import traffic
 import world
-from guide import install, is_healthy, primary, quote
+from guide_commands import install, is_healthy, primary, quote
 from lab import AP, EU, REGIONS, US, Machine, eventually, expect
 from users import Browser, staff
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import runbooks
 import world
-from guide import (
+from guide_commands import (
     SETTINGS,
     SURVIVES,
     bring_backup,
