@@ -98,7 +98,9 @@ mod tests {
         let began = Instant::now();
         let mut pacing = Pacing::new(began);
         let mut starts = Vec::new();
-        let (mut paid, mut captured, mut used) = (0, 0, 0);
+        let mut paid = 0;
+        let mut captured = 0;
+        let mut used = 0;
         for ms in 0..60_000 {
             let now = began + Duration::from_millis(ms);
             used *= u32::from(ms % 1_000 != 0);
