@@ -4,6 +4,7 @@
 //! Every fault has a lease, so it heals even if this program is killed.
 
 mod admin;
+mod databases;
 mod inject;
 mod injector;
 mod kind;

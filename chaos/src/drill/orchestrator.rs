@@ -115,7 +115,7 @@ async fn course(
     (runner.tell)(&Event::Gate {
         window: steady.window,
     });
-    let found_ms = is_steady(runner, 0, steady.gate_within())
+    let found_ms = is_steady(runner, 0, steady.gate_within(), || async { None })
         .await
         .map_err(|wrong| {
             format!(
@@ -145,7 +145,13 @@ async fn course(
     });
     tokio::time::sleep_until(began + runner.experiment.load.sale_time()).await;
     let recovered = async {
-        is_steady(runner, healed_ms, steady.recovery_within()).await?;
+        // A failover of PostgreSQL can outlast the fault, and the journeys need its primary.
+        let http = reqwest::Client::new();
+        let lacks_database = || async {
+            let region = runner.injector.region_without_database(&http).await?;
+            Some(format!("{region} did not reach PostgreSQL's primary"))
+        };
+        is_steady(runner, healed_ms, steady.recovery_within(), lacks_database).await?;
         let took = runner.now_ms().saturating_sub(healed_ms);
         Ok::<_, Vec<String>>((took, travel(runner, journeys).await?))
     };
@@ -223,17 +229,22 @@ async fn travel(runner: &StepRunner<'_>, journeys: &Journeys) -> Result<String, 
 }
 
 /// Waits until a whole window is steady, and returns when it began. The error lists the conditions
-/// that failed.
-async fn is_steady(
+/// that failed. The window begins anew while `disturbance` returns one.
+async fn is_steady<F: Future<Output = Option<String>>>(
     runner: &StepRunner<'_>,
-    since_ms: u64,
+    mut since_ms: u64,
     within: Duration,
+    disturbance: impl Fn() -> F,
 ) -> Result<u64, Vec<String>> {
     let steady = &runner.experiment.steady;
     let until = Instant::now() + within;
     let mut last = vec!["no window has ended yet".to_owned()];
     loop {
         let mut began = 0;
+        if let Some(why) = disturbance().await {
+            since_ms = runner.now_ms();
+            last = vec![why];
+        }
         if let Some(seconds) = window(steady, since_ms, runner.now_ms()) {
             let in_sync = if steady.replicas_in_sync {
                 runner.injector.replicas_in_sync().await
