@@ -353,6 +353,12 @@ impl ShelfReader {
                 .bind(&left_out)
         });
         let sums = sums.await?;
+        // An operator may have emptied the table meanwhile, to rebuild it.
+        let rebuilds =
+            sqlx::query_scalar::<_, bool>("select exists (select from commitment_backfill)");
+        if is_backfilled && within(rebuilds.fetch_one(&self.sql)).await? {
+            return Err(ShelfError::Behind);
+        }
         restocking.extend(self.restocking(&names).await?);
         for sku in restocking {
             if let Some(shelf) = shelves.named(&sku) {

@@ -19,7 +19,32 @@ const SIGNED: &str = "
         from signed, jsonb_array_elements(rows) good where good ->> 'what' = 'goods')";
 
 /// A table, its columns, and the query for the rows that it must have. The first column names a row.
-const TABLES: [(&str, &str, &str); 8] = [
+const TABLES: [(&str, &str, &str); 9] = [
+    (
+        "commitment",
+        "order_id, sku, location, units, placed_at, recorded_at from commitment where not exists (select from commitment_backfill)",
+        // The unshipped units of a line are its last ones. Their locations are those of the last allocation, or of the origin.
+        "sale.id, item.sku, location, sum(least(units, unshipped - later))::bigint, placed_at, recorded_at
+         from shop_order sale,
+             lateral (select sku, sum(quantity) - (
+                          select coalesce(sum((line ->> 'quantity')::bigint), 0) from order_transition, jsonb_array_elements(change -> 'lines') line
+                          where order_id = sale.id and line ->> 'sku' = sku
+                              and change ->> 'kind' in ('shipped', 'handed_over', 'provided', 'cancelled_in_part')) as unshipped
+                      from order_item where order_id = sale.id and position > 0 group by sku) item,
+             lateral (select coalesce(
+                          (select lines from (select change -> 'lines' as lines from order_transition
+                                              where order_id = sale.id and change ->> 'kind' = 'allocated' order by version desc limit 1) allocated
+                           where lines @> jsonb_build_array(jsonb_build_object('sku', item.sku))),
+                          (select lines from order_origin where order_id = sale.id)) as lines) known,
+             lateral (select location, units, sum(units) over (order by nth desc) - units as later
+                      from (select coalesce(line ->> 'location', ''), (line ->> 'quantity')::bigint, nth
+                            from jsonb_array_elements(known.lines) with ordinality listed (line, nth) where line ->> 'sku' = item.sku
+                            union all
+                            select case when known.lines is null then '?' else '' end, unshipped, 0) places (location, units, nth)) place
+         where status in ('placed', 'paid', 'allocated', 'partly_shipped') and units > 0 and later < unshipped
+             and not exists (select from commitment_backfill)
+         group by 1, 2, 3, 5, 6",
+    ),
     (
         "sales_of_quarter",
         "start, currency, invoices, credit_notes, total, tax, refunds from sales_of_quarter",
@@ -165,6 +190,12 @@ pub(super) async fn check(
     grace_s: f64,
     report: &mut SaleReport,
 ) -> anyhow::Result<()> {
+    // Compiling these statements can take longer than running them.
+    sqlx::query("set jit = off").execute(&mut *sql).await?;
+    let backfill = sqlx::query("select from commitment_backfill");
+    if backfill.fetch_optional(&mut *sql).await?.is_some() {
+        report.skip("committed units: the job `commitments` still adds older orders");
+    }
     let tables = TABLES.map(|(table, stored, due)| {
         let statement = format!(
             "{SIGNED}, stored (name) as (select {stored}), due (name) as (select {due})

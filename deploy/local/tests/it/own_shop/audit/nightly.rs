@@ -49,17 +49,13 @@ const UNCHECKED: &[(&str, &str)] = &[
         "stock_movement order_origin.known_at order_origin:delete",
     ),
     (
-        "triggers compute it from orders that the audit checks, and the model of shelves checks its sums",
-        "commitment commitment_backfill",
-    ),
-    (
         "it moves neither money nor units",
         "_sqlx_migrations accepted_finding audit_entry cart cart_failover guest_link link_guess opened_download order_browser \
          payment_event postcode_guess visits_of_quarter",
     ),
     (
         "a queue or a guard that is empty or idle in a settled shop",
-        "balance_due database_loss debt_check document_due hold_contact licence_key_receipt order_batch order_batch_item order_to_hold \
+        "balance_due commitment_backfill database_loss debt_check document_due hold_contact licence_key_receipt order_batch order_batch_item order_to_hold \
          outbox outbox_delivered outbox_forgotten outbox_parked outbox_sink payout_guard restored_order rewind_guard uncertain_receipt",
     ),
     (
@@ -253,6 +249,8 @@ async fn the_audit_or_a_constraint_notices_each_mutation() {
                         unnoticed.push(format!("{table}{change}"));
                     }
                     database.run(&format!("delete from {table}; insert into {table} overriding system value table saved"));
+                    // A deleted order takes its commitments along.
+                    database.run("select refresh_commitments(array(select id from shop_order))");
                 }
             }
         }
