@@ -19,6 +19,7 @@ pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {
     let plans = [
         ("enable_seqscan", "off"),
         ("enable_bitmapscan", "off"),
+        ("enable_parallel_append", "off"),
         ("jit", "off"),
     ];
     database::pool_with(url, "notifications", LIMITS, &plans).map(Pool::from)

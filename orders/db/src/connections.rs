@@ -201,6 +201,17 @@ mod tests {
     const MOMENT: Duration = Duration::from_secs(1);
 
     #[tokio::test]
+    async fn reading_small_tables_starts_no_worker_process() {
+        let url = test_support::database("small_tables").await;
+        let sql = crate::pool(&url).unwrap();
+        let tables = "create table a as select 1 as n; create table b (like a); create table c (like a); analyze";
+        sqlx::raw_sql(tables).execute(&sql).await.unwrap();
+        let sum = "explain select sum(n) from (table a union all table b union all table c) small";
+        let plan: Vec<String> = sqlx::query_scalar(sum).fetch_all(&sql).await.unwrap();
+        assert!(!plan.concat().contains("Gather"), "{plan:#?}");
+    }
+
+    #[tokio::test]
     async fn work_after_a_sale_leaves_connections_for_checkouts() {
         let url = test_support::database("after_sale").await;
         let connections = Connections::new(url.parse().unwrap(), Session::new([]));

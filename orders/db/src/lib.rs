@@ -83,7 +83,8 @@ pub fn pool(url: &str) -> Result<Connections, sqlx::Error> {
     // PostgreSQL plans to read a new table from its beginning to its end, and keeps the plan while
     // the table grows. Every statement has an index. A query that has to read a whole small table
     // then seems so expensive that PostgreSQL would compile it, which takes up to a second.
-    let plans = [("enable_seqscan", "off"), ("jit", "off")];
+    // For several such tables, it would start two worker processes each time.
+    let plans = ["enable_seqscan", "jit", "enable_parallel_append"].map(|name| (name, "off"));
     // The trigger `hold_after_rewind` reads it.
     let holds = [("storefront.holds_after_rewind", "yes")];
     let settings = bounds.into_iter().chain(plans).chain(holds);

@@ -52,7 +52,7 @@ pub(crate) async fn forget(sql: &mut PgConnection, max: i64) -> Result<(), sqlx:
              select now() - make_interval(days => $1) as before,
                     (select id from outbox_delivered order by transaction_id desc, id desc limit 1) - $2 as last_id),
          oldest as (
-             select transaction_id, id, created_at from outbox_delivered order by transaction_id, id
+             select ctid as place, transaction_id, id, created_at from outbox_delivered order by transaction_id, id
              -- Usually nothing is due, and then the first row shows it.
              limit (select case when created_at < before or id <= last_id then $3 else 0 end
                     from outbox_delivered, bound order by transaction_id, id limit 1)),
@@ -60,8 +60,9 @@ pub(crate) async fn forget(sql: &mut PgConnection, max: i64) -> Result<(), sqlx:
              select transaction_id, id from oldest, bound where created_at < before or id <= last_id
              order by transaction_id desc, id desc limit 1),
          forgotten as (
-             delete from outbox_delivered
-             where (transaction_id, id) <= ((select transaction_id from due), (select id from due)))
+             -- For a range with an unknown end, PostgreSQL would read the whole table.
+             delete from outbox_delivered where ctid = any(array(
+                 select place from oldest where (transaction_id, id) <= (select transaction_id, id from due))))
          insert into outbox_forgotten (transaction_id, row_id) select transaction_id, id from due
          on conflict (is_only) do update set transaction_id = excluded.transaction_id, row_id = excluded.row_id",
     );

@@ -632,8 +632,9 @@ async fn came_back(
 }
 
 async fn done(sql: &Connections, effect: &Claimed, done: Done) -> Result<(), DatabaseError> {
+    // With `done_at is null`, a plan from the time of an empty queue could read the whole backlog.
     let update = sqlx::query(
-        "update order_effect set done_at = now(), last_error = $3, result = $2 where id = $1 and done_at is null",
+        "update order_effect set done_at = now(), last_error = $3, result = $2 where id = $1 and num_nulls(done_at) = 1",
     );
     let update = update.bind(effect.id).bind(done.refund.map(Json));
     within(update.bind(done.refusal).execute(sql)).await?;
@@ -671,7 +672,7 @@ async fn put_off(
     let update = sqlx::query(
         "update order_effect set last_error = $2, next_attempt_at = now() + $3::bigint * interval '1 second',
              attempts = attempts - ($4 and attempts > 1)::integer
-         where id = $1 and done_at is null",
+         where id = $1 and num_nulls(done_at) = 1",
     );
     let update = update
         .bind(effect.id)
