@@ -9,6 +9,7 @@ use deploy_api::{NO_REGION, Process, ProcessKind};
 use local_servers::{Etcd, Haproxy, HttpRouter, Location, Passwords, Patroni, Upstream};
 
 use crate::{
+    etcd_members::{self, EtcdMember},
     links::{End, Links},
     postgres_data,
     process_runner::Kind,
@@ -23,7 +24,7 @@ pub(crate) use primary::{
 };
 
 /// The HTTP proxy that leads the connections among etcd members into their links.
-const ETCD_ROUTER: &str = "etcd-links";
+pub(crate) const ETCD_ROUTER: &str = "etcd-links";
 
 struct Server {
     name: String,
@@ -134,8 +135,7 @@ impl Database {
             .iter()
             .map(|region| region.name.as_str())
             .collect();
-        // A region that is added later gets no member.
-        for region in ports.earlier("etcd", &regions) {
+        for &region in &regions {
             let name = format!("etcd-{region}");
             let proxy = spec
                 .has_links()
@@ -247,9 +247,8 @@ impl Database {
         self.endpoint_for(region).2
     }
 
-    /// All processes except the proxies, in the order of `status`. Prepares the data of PostgreSQL
-    /// for their start.
-    pub(crate) fn processes(
+    /// The servers of PostgreSQL. Prepares their data for the start.
+    pub(crate) fn servers(
         &self,
         dir: &TopologyDir,
         secrets: &Secrets,
@@ -303,6 +302,15 @@ impl Database {
                 kind,
             ));
         }
+        Ok(processes)
+    }
+
+    pub(crate) fn etcd(&self, dir: &TopologyDir) -> Vec<(Process, Kind)> {
+        let mut processes = Vec::new();
+        let has_data = |member: &EtcdPorts| etcd_members::has_data(&dir.data_of(&member.name));
+        let is_created =
+            |server: &Server| dir.data_of(&server.name).join("data/PG_VERSION").exists();
+        let is_founder = !self.etcd.iter().any(has_data) || !self.servers.iter().any(is_created);
         for member in &self.etcd {
             let directory = dir.data_of(&member.name);
             let process = process(
@@ -312,8 +320,9 @@ impl Database {
                 member.client,
                 None,
             );
-            let kind = Kind::Etcd(
-                Box::new(Etcd {
+            let others = self.etcd.iter().filter(|other| other.name != member.name);
+            let kind = Kind::Etcd(Box::new(EtcdMember {
+                etcd: Etcd {
                     name: member.name.clone(),
                     cluster: dir.name.clone(),
                     directory: directory.clone(),
@@ -324,9 +333,11 @@ impl Database {
                         .iter()
                         .map(|member| (member.name.clone(), member.peer))
                         .collect(),
-                }),
-                member.proxy,
-            );
+                },
+                proxy: member.proxy,
+                others: others.map(|other| at(other.client)).collect(),
+                is_founder: is_founder.into(),
+            }));
             processes.push((
                 Process {
                     data_dir: Some(directory),
@@ -345,7 +356,7 @@ impl Database {
             let process = process(ETCD_ROUTER, ProcessKind::Links, NO_REGION, admin, None);
             processes.push((process, Kind::Router(router)));
         }
-        Ok(processes)
+        processes
     }
 
     pub(crate) fn proxies(&self, dir: &TopologyDir) -> Vec<(Process, Kind)> {

@@ -13,6 +13,7 @@ mod database;
 mod demo_orders;
 mod detached;
 mod doctor;
+mod etcd_members;
 mod fault_leases;
 mod fault_points;
 mod hand_over;

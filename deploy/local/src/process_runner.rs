@@ -16,12 +16,12 @@ use std::{
 
 use deploy_api::{ProcessKind, children};
 use local_servers::{
-    Etcd, Haproxy, HttpRouter, Location, Patroni, Postgres, Redis, guarded, postmaster, readiness,
+    Haproxy, HttpRouter, Location, Patroni, Postgres, Redis, guarded, postmaster, readiness,
 };
 use rustix::process::{Pid, Signal, kill_process};
 
 use crate::{
-    build::Programs, inventory_node::InventoryNode, logs, scheduling,
+    build::Programs, etcd_members::EtcdMember, inventory_node::InventoryNode, logs, scheduling,
     topology_dir::without_other_shop,
 };
 
@@ -59,8 +59,7 @@ pub(crate) enum Kind {
         password: String,
     },
     Patroni(Box<Patroni>, Location),
-    /// With the port of its proxy, if the members use one.
-    Etcd(Box<Etcd>, Option<u16>),
+    Etcd(Box<EtcdMember>),
     Router(HttpRouter),
     Haproxy(Box<Haproxy>),
     Redis {
@@ -277,9 +276,9 @@ fn start(
             health_check = Some((local(member.rest), "/readiness"));
             member.start_at(location, log).map_err(failed)?
         }
-        Kind::Etcd(member, proxy) => {
-            health_check = Some((local(member.client), "/health"));
-            member.start_behind(*proxy, log).map_err(failed)?
+        Kind::Etcd(member) => {
+            health_check = Some((local(member.client()), "/health"));
+            member.start(log).map_err(|error| format!("{error:#}"))?
         }
         Kind::Router(router) => router.start(log).map_err(failed)?,
         Kind::Haproxy(proxy) => {

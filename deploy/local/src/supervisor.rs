@@ -516,7 +516,7 @@ impl Inner {
         };
         let databases = secrets.databases(&dir.data_of(""))?.map(url).into();
         let mut layout = Layout::new(spec.clone());
-        for (process, kind) in plan.database.processes(&dir, &secrets)? {
+        for (process, kind) in plan.database.servers(&dir, &secrets)? {
             layout.put(&dir, process, kind)?;
         }
         layout.apply(&dir, plan, &programs)?;

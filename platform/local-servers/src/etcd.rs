@@ -27,6 +27,10 @@ pub struct Etcd {
     pub members: Vec<(String, u16)>,
 }
 
+fn url(port: u16) -> String {
+    format!("http://127.0.0.1:{port}")
+}
+
 impl Etcd {
     /// Returns when the client port accepts connections. Requests also need a majority of the
     /// members.
@@ -40,17 +44,30 @@ impl Etcd {
         format!("0.0.0.0:{peer}")
     }
 
+    /// The URL at which other members reach the one with this peer port.
+    pub fn peer_url(proxy: Option<u16>, peer: u16) -> String {
+        match proxy {
+            Some(_) => format!("http://{}", Self::proxied_host(peer)),
+            None => url(peer),
+        }
+    }
+
     /// Like [`Self::start`], but reaches the other members through the HTTP proxy at this port.
     pub fn start_behind(&self, proxy: Option<u16>, log: &Path) -> Result<Child, ServerError> {
+        self.start_in("new", proxy, log)
+    }
+
+    /// Like [`Self::start_behind`], for a member that a running cluster has added.
+    pub fn join_behind(&self, proxy: Option<u16>, log: &Path) -> Result<Child, ServerError> {
+        self.start_in("existing", proxy, log)
+    }
+
+    fn start_in(&self, state: &str, proxy: Option<u16>, log: &Path) -> Result<Child, ServerError> {
         fs::create_dir_all(&self.directory).map_err(|source| ServerError::File {
             path: self.directory.clone(),
             source,
         })?;
-        let url = |port: u16| format!("http://127.0.0.1:{port}");
-        let peer_url = |port: u16| match proxy {
-            Some(_) => format!("http://{}", Self::proxied_host(port)),
-            None => url(port),
-        };
+        let peer_url = |port: u16| Self::peer_url(proxy, port);
         let members: Vec<String> = self
             .members
             .iter()
@@ -80,6 +97,8 @@ impl Etcd {
             &members.join(","),
             "--initial-cluster-token",
             &self.cluster,
+            "--initial-cluster-state",
+            state,
         ]);
         let heartbeat = HEARTBEAT_MS.to_string();
         let election = (10 * HEARTBEAT_MS).to_string();

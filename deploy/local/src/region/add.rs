@@ -2,15 +2,16 @@
 
 use std::{
     path::Path,
-    thread,
+    slice, thread,
     time::{Duration, Instant},
 };
 
 use anyhow::{Context, ensure};
 use deploy_api::{Control, Process, ProcessKind, installation::launcher};
 
-use super::{shop::Shop, state::State};
+use super::{failover::Failover, shop::Shop, state::State};
 use crate::{
+    database::ETCD_ROUTER,
     inventory_node::wait_until_voter,
     show::{say, step},
 };
@@ -35,10 +36,19 @@ pub(super) fn run(shop: &Shop, control: &Control, region: &str, file: &Path) -> 
         .with_context(|| format!("cannot read {}", file.display()))?;
     ensure!(control.is_ready(), "the shop still starts; try again later");
     step("Checking", "the inventory and the topology file");
-    check_nodes_outside(&shop.state()?, region).context("nothing was changed")?;
+    let state = shop.state_with_failover()?;
+    check_nodes_outside(&state, region)
+        .and_then(|()| check_etcd(&state, region, control))
+        .context("nothing was changed")?;
     let outdated = control.add_region(region, &file)?;
+    if let Some(router) = outdated.iter().find(|name| *name == ETCD_ROUTER) {
+        step("Stopping", router);
+        control.stop(slice::from_ref(router))?;
+    }
 
     let processes = control.status()?.processes;
+    let router = processes.iter().filter(|at| at.name == ETCD_ROUTER);
+    start(control, &Vec::from_iter(router))?;
     let own = processes.iter().filter(|process| process.region == region);
     let (nodes, storefront): (Vec<_>, Vec<_>) =
         own.partition(|process| process.kind == ProcessKind::Inventory);
@@ -87,6 +97,20 @@ fn check_nodes_outside(state: &State, region: &str) -> anyhow::Result<()> {
             "the inventory node in {at} does not respond, or lags. Start it, or forget its region"
         );
     }
+    Ok(())
+}
+
+/// etcd adds no member while one is down. That of an interrupted command may be.
+fn check_etcd(state: &State, region: &str, control: &Control) -> anyhow::Result<()> {
+    let is_repeated = control
+        .status()?
+        .process(&format!("etcd-{region}"))
+        .is_some();
+    let lacks_member = |at: &Failover| at.healthy_etcd.len() < at.etcd_voters;
+    ensure!(
+        is_repeated || !state.failover.as_ref().is_some_and(lacks_member),
+        "a member of etcd does not respond. Start it, or forget its region"
+    );
     Ok(())
 }
 

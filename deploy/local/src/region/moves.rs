@@ -15,6 +15,7 @@ use storefront_types::Region;
 
 use super::{How, Shop, state::State};
 use crate::{
+    etcd_members::retire_etcd,
     inventory_node::retire,
     show::{say, step},
 };
@@ -121,6 +122,14 @@ impl Mover<'_> {
 
     pub(super) fn forget(&self, region: &Region, control: Option<&Control>) -> anyhow::Result<()> {
         let name = region.as_str();
+        let topology = self.shop.topology.as_ref();
+        let etcd = control.zip(topology).and_then(|(control, topology)| {
+            Some((
+                control,
+                topology,
+                topology.process(&format!("etcd-{name}"))?,
+            ))
+        });
         let state = self.checked(|state| {
             ensure!(
                 !state.has_primary_in(name),
@@ -133,17 +142,23 @@ impl Mover<'_> {
                 "{name} still works. Evacuate it first"
             );
             state.check_quorum_without(name)?;
+            if etcd.is_some() {
+                state.check_etcd_without(name)?;
+            }
             Ok(state.clone())
         })?;
+        if let Some((control, topology, member)) = etcd {
+            self.act(
+                "Removing",
+                format_args!("{} from etcd", member.name),
+                || retire_etcd(control, topology, member),
+            )?;
+        }
         for node in state.nodes.iter().filter(|node| node.member.region == name) {
             let id = node.member.id;
             self.act("Removing", format_args!("inventory node {id}"), || {
                 self.shop.post(admin::REMOVE, &MemberRequest { id })?;
-                let own = self
-                    .shop
-                    .topology
-                    .as_ref()
-                    .and_then(|of| of.process(&format!("inventory-{name}")));
+                let own = topology.and_then(|of| of.process(&format!("inventory-{name}")));
                 control
                     .zip(own)
                     .map_or(Ok(()), |(control, own)| retire(control, own).map(drop))

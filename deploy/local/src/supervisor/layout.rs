@@ -38,13 +38,22 @@ impl Layout {
         }
     }
 
-    /// Takes over all of a plan except PostgreSQL and etcd, which no new region changes.
+    /// Takes over all of a plan except PostgreSQL, which no new region changes.
     pub(super) fn apply(
         &mut self,
         dir: &TopologyDir,
         plan: Plan,
         programs: &Programs,
     ) -> anyhow::Result<()> {
+        let etcd = plan.database.etcd(dir);
+        // The members and their router each have a list of all members.
+        let has_new_member = etcd.iter().any(|(new, _)| self.managed(&new.name).is_err());
+        for (process, kind) in etcd {
+            match self.managed(&process.name) {
+                Ok(known) if has_new_member => known.runner.reconfigure(kind),
+                _ => self.put(dir, process, kind)?,
+            }
+        }
         for (process, kind) in plan.database.proxies(dir) {
             self.put(dir, process, kind)?;
         }

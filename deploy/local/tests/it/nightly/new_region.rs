@@ -8,14 +8,14 @@ use fault_proxy::ProxyClient;
 use inventory_api::{BatchRequest, CommandRequest, ReceiveRequest};
 use serde_json::json;
 use storefront_types::{CallContext, CommandId, Quantity};
-use test_support::eventually;
+use test_support::{Client, eventually, saw, until};
 use tokio::task::spawn_blocking;
 use uuid::Uuid;
 
 use crate::{
     launcher::{Named, run, status},
     running::text,
-    shop::{Api, try_read},
+    shop::{Api, if_success, try_read},
 };
 
 const THREE: &str = include_str!("../../../topologies/three-regions.toml");
@@ -172,4 +172,71 @@ async fn a_shop_sells_while_it_gets_a_region() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_shop_with_a_standby_sells_while_it_gets_a_region() {
     grows("ha", HA).await;
+}
+
+/// Waits until etcd has started members in exactly these regions.
+async fn etcd_has(name: &str, regions: &[&str]) {
+    let etcd = Client::new(&status(name).unwrap().process("etcd-us").unwrap().http);
+    until("the members of etcd", async || {
+        let list = etcd.post("/v3/cluster/member/list", json!({})).await;
+        let list = saw(list.json());
+        let members = list["members"].as_array().unwrap();
+        let has = |region: &&str| {
+            let name = format!("etcd-{region}");
+            members.iter().any(|member| member["name"] == name)
+        };
+        members.len() == regions.len() && regions.iter().all(has)
+    })
+    .await;
+}
+
+fn kill_region(name: &str, region: &str) {
+    let processes = status(name).unwrap().processes.into_iter();
+    let own = processes.filter(|process| process.region == region);
+    let control = TopologyDir::of(name).unwrap().control().unwrap();
+    let names = Vec::from_iter(own.map(|process| process.name));
+    control.kill(&names).unwrap();
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn postgresql_fails_over_after_an_etcd_member_and_a_region_were_replaced() {
+    let named = Named(format!("etcd-{}", std::process::id()));
+    let name = named.0.as_str();
+    deploy(name, &["up", "--detach", "--topology", "ha"], 0);
+    let topology = status(name).unwrap();
+
+    deploy(name, &["stop", "etcd-eu"], 0);
+    let data = &topology.process("etcd-eu").unwrap().data_dir;
+    fs::remove_dir_all(data.as_ref().unwrap()).unwrap();
+    deploy(name, &["start", "etcd-eu"], 0);
+    etcd_has(name, &["eu", "us", "ap"]).await;
+
+    kill_region(name, "ap");
+    until("ap to be forgotten", async || {
+        let output = run(name, &["region", "forget", "ap"]);
+        saw(text(&output));
+        output.status.success()
+    })
+    .await;
+    etcd_has(name, &["eu", "us"]).await;
+    let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("four.toml");
+    fs::write(&file, format!("{HA}{SA}")).unwrap();
+    let file = file.to_str().unwrap();
+    deploy(name, &["region", "add", "sa", "--topology", file], 0);
+    etcd_has(name, &["eu", "us", "sa"]).await;
+
+    let standby = topology.process("postgres-us").unwrap();
+    let patroni = Client::new(standby.admin.as_ref().unwrap());
+    eventually("a standby", async || if_success(patroni.get("/sync")).await).await;
+    kill_region(name, "eu");
+    eventually("a failover", async || {
+        if_success(patroni.get("/primary")).await
+    })
+    .await;
+
+    // A region that is still in the file joins again.
+    deploy(name, &["down"], 0);
+    deploy(name, &["up", "--detach", "--topology", file], 0);
+    etcd_has(name, &["eu", "us", "ap", "sa"]).await;
 }
