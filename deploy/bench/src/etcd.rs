@@ -70,12 +70,8 @@ fn program(directory: &Path) -> anyhow::Result<PathBuf> {
 
 impl Etcd {
     /// Starts three members with empty directories below `directory`, and builds the client.
-    pub(super) fn start(
-        programs: &Programs,
-        directory: &Path,
-        tools: &Path,
-    ) -> anyhow::Result<Self> {
-        Programs::build_package("bench-etcd", true)?;
+    pub(super) fn start(directory: &Path, tools: &Path) -> anyhow::Result<Self> {
+        let built = Programs::build_package("bench-etcd", true)?;
         let program = program(tools)?;
         let mut urls = Vec::new();
         for n in 1..=3 {
@@ -92,7 +88,7 @@ impl Etcd {
             .join(",");
         let mut started = Self {
             members: Vec::new(),
-            load: programs.path("bench-etcd"),
+            load: built.path("bench-etcd"),
             directory: directory.to_owned(),
         };
         for (n, client, peer) in urls {

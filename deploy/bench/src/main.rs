@@ -334,7 +334,7 @@ async fn inventory_nodes(programs: &Programs, bench: &mut Bench<'_>) -> anyhow::
     let tools = target_directory().join("deploy").join("tools");
     let wanted = bench.args.against.contains(&Peer::Etcd);
     let etcd = wanted
-        .then(|| Etcd::start(programs, &directory.join("etcd"), &tools))
+        .then(|| Etcd::start(&directory.join("etcd"), &tools))
         .transpose()?;
     inventory::run(&nodes, etcd.as_ref(), bench).await?;
     // The theoretical minimum for the latency of a single caller, on the same disk.
