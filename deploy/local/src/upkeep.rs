@@ -30,7 +30,7 @@ pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
     let audited = settings.clone();
     repeat(supervisor, SECOND, restart_crashed);
     repeat(supervisor, MINUTE, rotate_logs);
-    repeat(supervisor, HOUR, renew_certificates);
+    repeat(supervisor, MINUTE, renew_certificates);
     repeat(supervisor, MINUTE, move |shop| save_if_due(shop, &backups));
     repeat(supervisor, monitor::INTERVAL, move |shop| {
         report_problems(shop, &settings)

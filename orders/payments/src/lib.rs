@@ -3,6 +3,7 @@
 mod args;
 mod http;
 mod messages;
+mod outage;
 mod pacing;
 mod port;
 mod rate_limiter;

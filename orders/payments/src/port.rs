@@ -18,6 +18,7 @@ use crate::{
         Authorisation, Begun, CaptureTime, Captured, Charge, Event, EventError, Found, Outflow,
         PaymentError, Refund, Refunded, Refusal, Uncaptured, Voided,
     },
+    outage::Outage,
     references::References,
     shop_provider::ShopProvider,
 };
@@ -101,6 +102,7 @@ pub struct Payments {
     capture: CaptureTime,
     shop: watch::Sender<ShopProvider>,
     last_stray: watch::Sender<Option<OffsetDateTime>>,
+    outage: Outage,
 }
 
 impl Payments {
@@ -111,6 +113,7 @@ impl Payments {
             capture: CaptureTime::Checkout,
             shop: watch::Sender::default(),
             last_stray: watch::Sender::default(),
+            outage: Outage::default(),
         }
     }
 
@@ -152,6 +155,20 @@ impl Payments {
     pub fn missing_setting(&self) -> Option<String> {
         let own = self.provider.as_ref().map(|provider| provider.name());
         self.shop.borrow().missing_setting(own)
+    }
+
+    /// Returns why the provider takes no payments. Needs [`Self::follow_outages`].
+    pub fn outage(&self) -> Option<String> {
+        self.outage.reason()
+    }
+
+    /// Never returns.
+    pub async fn follow_outages(&self) {
+        let probe = || async {
+            let found = self.authorised_since(OffsetDateTime::now_utc()).await;
+            found.map(drop)
+        };
+        self.outage.follow(probe).await;
     }
 
     /// `None` only if the whole shop has no provider.
@@ -231,6 +248,11 @@ impl Payments {
                 reason: reason.clone(),
             };
             self.references.remember_refusal(&refusal).await;
+        }
+        if let Authorisation::Away | Authorisation::Refused { .. } | Authorisation::Unknown =
+            begun.authorisation
+        {
+            self.outage.suspect();
         }
         let outcome = match &begun.authorisation {
             Authorisation::Authorised { .. } => "authorised",

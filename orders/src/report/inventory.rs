@@ -59,6 +59,10 @@ impl Reporter {
 
     /// Never returns.
     pub(super) async fn run(self, job: Job) {
+        tokio::join!(self.report_regularly(job), self.payments.follow_outages());
+    }
+
+    async fn report_regularly(&self, job: Job) {
         let mut primary = String::new();
         let mut quick = 0;
         let mut far_for: u32 = 0;
@@ -131,6 +135,9 @@ impl Reporter {
         }
         if let Some(reason) = self.payments.missing_setting() {
             let problem = ShopProblem::stopping_sales("no_provider", reason, "payments-refused");
+            problems.push(problem);
+        } else if let Some(reason) = self.payments.outage() {
+            let problem = ShopProblem::stopping_sales("provider_down", reason, "payments-refused");
             problems.push(problem);
         }
         if self.carts.lacks_redis() && orders_db::is_unavailable() {

@@ -49,33 +49,36 @@ impl RegionHealth {
         }
         let reasons = reports.iter().map(|report| report.cannot_sell.clone());
         // `None` is the least.
-        let reason = match reasons.min() {
-            Some(None) => return Self::Sells,
-            Some(Some(reason)) => reason,
-            None => "no instance of `orders` responds".to_owned(),
+        let (reason, has_one_cause) = match reasons.min() {
+            Some(None) if !shop.personal_catalog.is_down() => return Self::Sells,
+            // Carts need prices. The edge has the catalogs of all regions.
+            Some(None) => ("no catalog responds".to_owned(), true),
+            Some(Some(reason)) => (reason, have_one_cause(&reports)),
+            None => ("no instance of `orders` responds".to_owned(), false),
         };
         Self::CannotSell {
             reason,
-            is_everywhere: has_one_cause(shop, &reports),
+            is_everywhere: has_one_cause && hears_several_regions(shop, &reports),
         }
     }
 }
 
-/// Whether there are several regions, and all report the same cause. A drained one may be switched off.
-fn has_one_cause(shop: &Storefront, reports: &[Report]) -> bool {
+fn have_one_cause(reports: &[Report]) -> bool {
+    let causes = BTreeSet::from_iter(reports.iter().map(|report| {
+        let cause = report.problems.iter().find(|problem| problem.stops_sales);
+        cause.map(|cause| &cause.code)
+    }));
+    matches!(Vec::from_iter(causes)[..], [Some(_)])
+}
+
+/// Whether there are several regions, and all report. A drained one may be switched off.
+fn hears_several_regions(shop: &Storefront, reports: &[Report]) -> bool {
     let drained = || reports.iter().flat_map(|report| &report.drained);
     let is_drained = |region: &str| drained().any(|name| name == region);
     let regions = BTreeSet::from_iter(shop.orders.iter().map(|at| at.region.as_str()));
     let reports_or_left =
         |region: &&str| is_drained(region) || reports.iter().any(|report| report.region == *region);
-    let causes = BTreeSet::from_iter(reports.iter().map(|report| {
-        let cause = report.problems.iter().find(|problem| problem.stops_sales);
-        cause.map(|cause| &cause.code)
-    }));
-    regions.len() > 1
-        && regions.iter().all(reports_or_left)
-        && !is_drained(shop.region.as_str())
-        && matches!(Vec::from_iter(causes)[..], [Some(_)])
+    regions.len() > 1 && regions.iter().all(reports_or_left) && !is_drained(shop.region.as_str())
 }
 
 /// Uses only what the probes know, so anybody may call it at any rate.

@@ -160,6 +160,22 @@ async fn a_cause_that_hits_all_regions_alike_keeps_them_in_dns() {
 }
 
 #[tokio::test]
+async fn without_any_catalog_a_region_cannot_sell_and_stays_in_dns() {
+    let eu = Scripted::start(|_| async { plain(201, "eu") }).await;
+    let us = Scripted::start(|_| async { plain(201, "us") }).await;
+    let catalog = catalog(|_| async { plain(502, "") }).await;
+    let edge = Edge::start(&catalog, &[&eu, &us], &[], &[]).await;
+    eu.report(report("eu", 1));
+    us.report(report("us", 1));
+    let hang = catalog.probes.lock().await;
+    // An idle edge probes its catalogs rarely.
+    assert!(!edge.get("/v1/products").await.is_success());
+    health_becomes(&edge, (200, "cannot_sell")).await;
+    drop(hang);
+    health_becomes(&edge, (200, "sells")).await;
+}
+
+#[tokio::test]
 async fn a_region_is_healthy_while_it_reaches_an_instance_that_sells_and_is_not_drained() {
     let (edge, [eu, us]) = start(&[]).await;
     health_becomes(&edge, (200, "sells")).await;

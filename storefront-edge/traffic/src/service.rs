@@ -67,6 +67,12 @@ impl Service {
         }
     }
 
+    /// Returns whether all instances have failed their last requests or probes.
+    pub fn is_down(&self) -> bool {
+        let looks_bad = |address: &String| self.upstream.health(address).looks_bad();
+        !self.addresses.is_empty() && self.addresses.iter().all(looks_bad)
+    }
+
     /// Takes the addresses of any services that run in the region of PostgreSQL.
     pub fn with_database_at(mut self, addresses: &[String]) -> Self {
         self.by_database

@@ -11,6 +11,7 @@ mod compose;
 mod compose_stores;
 mod contract;
 mod exclusive;
+mod faketime;
 mod faults;
 mod features;
 mod figures;
