@@ -3,9 +3,7 @@
 use std::{
     env, fs,
     hash::{DefaultHasher, Hash, Hasher},
-    path::Path,
-    process::{self, Command},
-    sync::Once,
+    process::Command,
 };
 
 use ring::rand::{SystemRandom, generate};
@@ -13,9 +11,6 @@ use tokio::task::spawn_blocking;
 
 use crate::postgres_url;
 use local_servers::postgres_client;
-
-/// Precedes the id of the test process, which ends the name of its databases.
-const OWNER: &str = "_of_test_";
 
 /// Creates a database with a name that begins with `kind`, and returns its URL.
 ///
@@ -70,35 +65,20 @@ fn template(kind: &str) -> String {
 
 /// Returns the name of the copy.
 fn copy(kind: &str, template: &str) -> Result<String, String> {
-    static CLEANUP: Once = Once::new();
-    CLEANUP.call_once(drop_abandoned);
     let random = generate::<[u8; 8]>(&SystemRandom::new())
         .map_or(0, |bytes| u64::from_ne_bytes(bytes.expose()));
-    let name = format!("{kind}_{random:x}{OWNER}{}", process::id());
-    psql(&format!("create database {name} template {template}")).map(|_| name)
+    let name = format!("{kind}_{random:x}");
+    psql(&format!("create database {name} template {template}")).map(|()| name)
 }
 
-/// Drops the databases of test processes that have ended. Together, those of one run take 10 GB.
-fn drop_abandoned() {
-    let names = psql("select datname from pg_database").unwrap_or_default();
-    for name in names.lines() {
-        let owner = name.rsplit_once(OWNER).map(|(_, owner)| owner);
-        if owner.is_some_and(|owner| !Path::new("/proc").join(owner).exists()) {
-            // A parallel test may drop it at this moment, and a later one tries again.
-            let _ = psql(&format!("drop database if exists {name} with (force)"));
-        }
-    }
-}
-
-/// Returns the rows, one in each line.
-fn psql(statement: &str) -> Result<String, String> {
+fn psql(statement: &str) -> Result<(), String> {
     let server = postgres_url();
     let done = Command::new(postgres_client("psql"))
-        .args(["-qAtc", statement, &server])
+        .args(["-qc", statement, &server])
         .output()
         .map_err(|error| format!("cannot run psql: {error}"))?;
     match done.status.success() {
-        true => Ok(String::from_utf8_lossy(&done.stdout).into_owned()),
+        true => Ok(()),
         false => Err(format!(
             "{statement}: {}",
             String::from_utf8_lossy(&done.stderr)
@@ -117,20 +97,4 @@ async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) 
     spawn_blocking(work)
         .await
         .unwrap_or_else(|error| panic!("{error}"))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn drops_only_the_databases_of_ended_test_processes() {
-        let own = copy("cleanup", "template1").unwrap();
-        // No Linux process has this id.
-        let abandoned = format!("cleanup{OWNER}{}", u32::MAX);
-        psql(&format!("create database {abandoned}")).unwrap();
-        drop_abandoned();
-        let left = psql("select datname from pg_database where datname like 'cleanup%'").unwrap();
-        assert!(left.contains(&own) && !left.contains(&abandoned), "{left}");
-    }
 }
