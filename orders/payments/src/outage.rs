@@ -10,7 +10,7 @@ use tokio::{
     time::sleep,
 };
 
-use crate::{messages::PaymentError, port::Called};
+use crate::messages::PaymentError;
 
 const PROBE_INTERVAL: Duration = Duration::from_secs(3);
 
@@ -34,7 +34,10 @@ impl Outage {
     }
 
     /// Never returns.
-    pub(crate) async fn follow<F: Future<Output = Called<()>>>(&self, probe: impl Fn() -> F) {
+    pub(crate) async fn follow<F: Future<Output = Result<(), PaymentError>>>(
+        &self,
+        probe: impl Fn() -> F,
+    ) {
         loop {
             self.suspicion.notified().await;
             for failures in 1.. {
