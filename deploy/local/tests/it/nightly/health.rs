@@ -2,6 +2,7 @@
 
 use std::{
     io::{BufRead, BufReader},
+    mem,
     process::Stdio,
     time::{Duration, Instant},
 };
@@ -11,8 +12,8 @@ use deploy::{Payments, Spec};
 use futures_util::future::join_all;
 use rustix::process::{Pid, Signal, kill_process};
 use serde_json::json;
-use test_support::Client;
-use tokio::time::{sleep, timeout};
+use test_support::{Client, eventually_within};
+use tokio::time::timeout;
 
 use crate::{running::Running, shop::Api, stores::receive};
 
@@ -95,16 +96,16 @@ async fn look(api: &Api, edge: usize) -> Region {
 async fn all_regions(api: &Api, holds: fn(&Region) -> bool) -> Result<String, String> {
     let began = Instant::now();
     let mut held = false;
-    loop {
+    eventually_within(2 * FOLLOWS_WITHIN, "a verdict", async || {
         let regions = join_all((0..api.edges.len()).map(|edge| look(api, edge))).await;
         let holds = regions.iter().all(holds);
-        match (held, holds) {
-            (true, true) => return Ok(format!("{regions:?}")),
-            (_, false) if began.elapsed() > FOLLOWS_WITHIN => return Err(format!("{regions:?}")),
-            _ => held = holds,
+        match (mem::replace(&mut held, holds), holds) {
+            (true, true) => Some(Ok(format!("{regions:?}"))),
+            (_, false) if began.elapsed() > FOLLOWS_WITHIN => Some(Err(format!("{regions:?}"))),
+            _ => None,
         }
-        sleep(Duration::from_millis(500)).await;
-    }
+    })
+    .await
 }
 
 #[test]
