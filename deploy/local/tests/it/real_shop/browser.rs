@@ -137,7 +137,9 @@ impl Browser {
         self.read(&format!("{}{order}", self.dashboard), "Paid");
         self.submit(&[("#tracking", "JD01")], "form[action$='/ship'] .primary");
         self.submit(&[], "form[action$='/start'] button");
+        // The page reloads itself when the shipment is done, which would abort a navigation.
         self.see("location.search.includes('done=shipping')");
+        self.see("!document.querySelector('[data-work]')");
         let invoice = format!("{}/admin/v1{order}/documents/invoice", self.dashboard);
         self.read(&invoice, NAME);
     }
