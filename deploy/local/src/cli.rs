@@ -537,9 +537,11 @@ fn start(control: &Control, names: Vec<String>) -> anyhow::Result<u8> {
 /// Runs the benchmarks. They are a separate program, so that other commands need not compile their
 /// dependencies.
 fn bench(arguments: &[OsString]) -> anyhow::Result<u8> {
-    let programs = match arguments.iter().any(|argument| argument == "--unoptimised") {
+    let has = |flag: &str| arguments.iter().any(|argument| argument == flag);
+    let wants_help = has("--help") || has("-h");
+    let programs = match has("--unoptimised") {
         true => Programs::built(false),
-        false => Programs::build(&[build::BENCHMARKS], true)?,
+        false => Programs::build(&[build::BENCHMARKS], !wants_help)?,
     };
     let program = programs.path(build::BENCHMARKS);
     let mut command = process::Command::new(&program);
