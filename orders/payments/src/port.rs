@@ -26,6 +26,9 @@ use crate::{
 /// Longest wait for one call of a provider. A card's bank takes one to three seconds.
 pub(crate) const CALL: Duration = Duration::from_secs(5);
 
+/// Reading or repeating a refund takes up to three requests in a row, and each attempt starts over.
+const REFUND_CALL: Duration = CALL.saturating_mul(3);
+
 pub(crate) type Called<T> = Result<T, PaymentError>;
 
 /// A payment provider. Each call is safe to repeat.
@@ -311,7 +314,7 @@ impl Payments {
             return Ok(Outflow::default());
         };
         let reference = self.reference(order, reference).await?;
-        bounded(after_sale(provider.outflow(&reference))).await
+        within(REFUND_CALL, after_sale(provider.outflow(&reference))).await
     }
 
     /// Releases the money, or closes the page where the shopper could still pay.
@@ -331,7 +334,7 @@ impl Payments {
             ));
         };
         let reference = self.reference(refund.order, reference).await?;
-        bounded(after_sale(provider.refund(&reference, refund))).await
+        within(REFUND_CALL, after_sale(provider.refund(&reference, refund))).await
     }
 
     /// See [`Provider::uncaptured`].
@@ -390,7 +393,11 @@ impl Payments {
 }
 
 pub(crate) async fn bounded<T>(call: impl Future<Output = Called<T>>) -> Called<T> {
-    tokio::time::timeout(CALL, call)
-        .await
-        .unwrap_or_else(|_| Err(PaymentError::Unknown(format!("no answer within {CALL:?}"))))
+    within(CALL, call).await
+}
+
+async fn within<T>(timeout: Duration, call: impl Future<Output = Called<T>>) -> Called<T> {
+    let late = || PaymentError::Unknown(format!("no answer within {timeout:?}"));
+    let answer = tokio::time::timeout(timeout, call).await;
+    answer.unwrap_or_else(|_| Err(late()))
 }

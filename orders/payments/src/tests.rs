@@ -8,13 +8,18 @@ use storefront_types::{Currency, Money, OrderId};
 use tempfile::TempDir;
 use test_support::{Client, Reply, eventually};
 use time::OffsetDateTime;
-use tokio::{sync::mpsc, task::JoinHandle};
+use tokio::{
+    io::{AsyncReadExt, AsyncWriteExt},
+    net::{TcpListener, TcpStream},
+    sync::mpsc,
+    task::JoinHandle,
+};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::{
     messages::{Authorisation, Captured, Charge, PaymentState, Refund, Refunded, Subject, Voided},
-    port::Payments,
+    port::{CALL, Payments},
     references::References,
     sandbox::{SandboxArgs, serve_sandbox},
     stripe::{Stripe, Webhooks},
@@ -430,6 +435,39 @@ async fn a_refund_that_is_too_high_says_what_is_left() {
         assert_eq!(given, Ok(Refunded::TooMuch { left }));
     }
     let given = provider.payments.refund(None, &refund(&bought, 500)).await;
+    assert_eq!(given, Ok(Refunded::Done));
+}
+
+#[tokio::test]
+async fn a_slow_provider_has_time_for_all_requests_of_a_refund() {
+    let provider = Provider::start(&[]).await;
+    let bought = provider.sell("pm_card_visa").await;
+    let server = provider.url.trim_start_matches("http://").to_owned();
+    let relay = TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let url = format!("http://{}", relay.local_addr().unwrap());
+    tokio::spawn(async move {
+        while let Ok((client, _)) = relay.accept().await {
+            let server = TcpStream::connect(&server).await.unwrap();
+            let (mut answers, mut to_server) = server.into_split();
+            let (mut requests, mut to_client) = client.into_split();
+            tokio::spawn(async move { tokio::io::copy(&mut answers, &mut to_client).await });
+            tokio::spawn(async move {
+                let mut chunk = [0; 4096];
+                while let Ok(length @ 1..) = requests.read(&mut chunk).await {
+                    // The network's latency: one request fits into a call, and two do not.
+                    tokio::time::sleep(CALL * 3 / 5).await;
+                    to_server.write_all(&chunk[..length]).await.unwrap();
+                }
+            });
+        }
+    });
+    let webhooks = Webhooks::new(None).unwrap();
+    let shop = Arc::new(|| Some("shop".to_owned()));
+    let stripe = Stripe::new(&url, "sk_test_1".to_owned(), webhooks, shop).unwrap();
+    let slow = Payments::new(Some(Arc::new(stripe))).remembering(references().await);
+    let half = repeated(&refund(&bought, 1_000));
+    let (outflow, given) = tokio::join!(slow.outflow(bought.order, None), slow.refund(None, &half));
+    assert_eq!(outflow.unwrap().uncaptured, 0);
     assert_eq!(given, Ok(Refunded::Done));
 }
 
