@@ -279,5 +279,6 @@ fn checkouts(
         only_attempt: None,
         last_ended: None,
         responds_async: false,
+        wants_news: false,
     }
 }

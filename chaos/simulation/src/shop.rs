@@ -181,6 +181,7 @@ impl Shop {
             only_attempt: None,
             last_ended: None,
             responds_async: false,
+            wants_news: false,
         }
     }
 

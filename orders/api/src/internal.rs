@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 use storefront_types::{OrderId, Region, ShopperId, Sku};
+use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::{ConsumerRules, OrderDetail};
@@ -116,6 +117,47 @@ pub struct EraseRequest {
     pub shopper_id: ShopperId,
     /// The region with the shopper's cart.
     pub home: Region,
+}
+
+/// Names the orders of a person: those of the shopper, and those with one of the contacts. The caller
+/// vouches that these are the person's.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct PersonalDataRequest {
+    pub shopper_id: ShopperId,
+    /// E-mail addresses and phone numbers in their normal form.
+    pub contacts: Vec<String>,
+    /// An erasure spares later orders.
+    #[serde(default, with = "time::serde::rfc3339::option")]
+    pub until: Option<OffsetDateTime>,
+}
+
+impl PersonalDataRequest {
+    pub fn new(
+        shopper_id: ShopperId,
+        contacts: Vec<String>,
+        until: Option<OffsetDateTime>,
+    ) -> Self {
+        Self {
+            shopper_id,
+            contacts,
+            until,
+        }
+    }
+}
+
+/// The contacts in the orders of a guest.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct GuestContacts {
+    /// Those that no order of another shopper has.
+    pub unshared: Vec<String>,
+}
+
+impl GuestContacts {
+    pub fn new(unshared: Vec<String>) -> Self {
+        Self { unshared }
+    }
 }
 
 /// `GET /internal/v1/delivery/{country}`.

@@ -73,9 +73,9 @@ pub use discount::{DiscountReason, Explanation, Id, InvalidId, Subject};
 pub use found_order::{FindOrderRequest, FoundOrder};
 pub use incoming::{IncomingDelivery, IncomingState};
 pub use internal::{
-    DeliveryAnswer, EraseRequest, MAX_ORDERS_TO_TELL, MAX_STOCK_SKUS, OrderWithBrowsers,
-    OrdersToTell, OrdersToTellRequest, PurchaseAnswer, PurchaseRequest, PushSubscription,
-    SkuOnSale, SkusOnSale, StockRequest,
+    DeliveryAnswer, EraseRequest, GuestContacts, MAX_ORDERS_TO_TELL, MAX_STOCK_SKUS,
+    OrderWithBrowsers, OrdersToTell, OrdersToTellRequest, PersonalDataRequest, PurchaseAnswer,
+    PurchaseRequest, PushSubscription, SkuOnSale, SkusOnSale, StockRequest,
 };
 pub use order_batch::{BatchOutcome, BatchOutcomes, BatchedOrder, OrderBatch, OrderBatchReport};
 pub use order_state::{
@@ -134,6 +134,12 @@ pub mod paths {
     /// `GET`: everything that a service stores about a shopper. `orders` and the catalog have this
     /// path.
     pub const CUSTOMER_DATA: &str = "/internal/v1/customer-data/{id}";
+    /// `POST` [`crate::PersonalDataRequest`]: everything that `orders` stores about a person.
+    pub const PERSONAL_DATA: &str = "/internal/v1/personal-data";
+    /// `POST` [`crate::PersonalDataRequest`]. Answers like [`ERASURES`], and leaves the cart.
+    pub const PERSONAL_DATA_ERASURES: &str = "/internal/v1/personal-data/erasures";
+    /// `GET` [`crate::GuestContacts`], or `null` for a guest without orders.
+    pub const GUEST_CONTACTS: &str = "/internal/v1/guest-contacts/{id}";
     /// `GET`: whether the shop delivers to a country, such as `DE`.
     pub const DELIVERS: &str = "/internal/v1/delivery/{country}";
     /// `GET` [`crate::PriceRules`]. `orders` and the catalog have this path.
@@ -286,6 +292,9 @@ pub const CLIENT_HEADER: &str = "client";
 
 /// In `Prefer` of a checkout (RFC 7240): respond with `202`, without waiting for PostgreSQL.
 pub const RESPOND_ASYNC: &str = "respond-async";
+
+/// `true` on a checkout: the shopper asks for the newsletter. It is no part of the order's terms.
+pub const WANTS_NEWS_HEADER: &str = "wants-news";
 
 /// On a checkout from an edge: an earlier attempt got no clear answer, and may still buy the cart.
 pub const EARLIER_ATTEMPT_HEADER: &str = "earlier-attempt";

@@ -68,6 +68,18 @@ pub fn routes() -> Routes<Arc<App>> {
         .route(paths::PURCHASES, post(internal::customers::purchases))
         .route(paths::ERASURES, post(internal::customers::erase))
         .route(
+            paths::PERSONAL_DATA,
+            post(internal::customers::personal_data),
+        )
+        .route(
+            paths::PERSONAL_DATA_ERASURES,
+            post(internal::customers::erase_personal_data),
+        )
+        .route(
+            paths::GUEST_CONTACTS,
+            get(internal::customers::guest_contacts),
+        )
+        .route(
             paths::CUSTOMER_DATA,
             get(internal::customers::customer_data),
         );

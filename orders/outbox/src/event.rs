@@ -44,6 +44,9 @@ pub struct OrderPlaced {
     /// Whether the shopper gave an e-mail address or a phone number. Older events do not say it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_contact: Option<bool>,
+    /// The shopper asked for the newsletter, and still has to confirm the address.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wants_news: bool,
 }
 
 /// The shop captured the payment of the order.

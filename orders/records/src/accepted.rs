@@ -31,6 +31,9 @@ pub struct AcceptedOrder {
     pub key: Option<IdempotencyKey>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub contact: Option<Contact>,
+    /// The shopper asked for the newsletter.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub wants_news: bool,
     pub address: Address,
     /// The lines and what they cost.
     pub priced: Priced,
@@ -124,6 +127,7 @@ impl AcceptedOrder {
         let mut other = other.clone();
         other.key.clone_from(&self.key);
         other.placed_at_ms = self.placed_at_ms;
+        other.wants_news = self.wants_news;
         other.priced.language.clone_from(&self.priced.language);
         other.priced.names.clone_from(&self.priced.names);
         other.priced.time_zone.clone_from(&self.priced.time_zone);

@@ -165,6 +165,7 @@ fn placed_row(id: OrderId, order: &AcceptedOrder, total: Money) -> Result<Outbox
             total,
             placed_at,
             has_contact: Some(order.contact.is_some()),
+            wants_news: order.wants_news,
         }),
     )
 }

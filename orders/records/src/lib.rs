@@ -23,6 +23,7 @@ mod note;
 pub mod origins;
 mod output;
 mod payment;
+mod personal_data;
 pub mod places;
 pub mod provision;
 mod publish;

@@ -16,13 +16,9 @@ use crate::{columns::NewOrder, recorder, rows, unpaid};
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct OrderStore {
-    sql: Connections,
+    pub(crate) sql: Connections,
     new: Batcher<NewOrder, ()>,
 }
-
-/// Many shops never record that a parcel arrived. This long after its last change, a shipped order
-/// needs no contact any more. Shoppers can return goods for 14 days, and parcels take some.
-const ARRIVED_AFTER_DAYS: u32 = 30;
 
 /// The columns of a [`rows::OrderRow`]. The primary may be far away, so one statement has the items too.
 const ORDER_COLUMNS: &str = "id, price, delivery_address, placed_at, status,
@@ -238,112 +234,6 @@ impl OrderStore {
                 auth,
             })
             .collect())
-    }
-
-    /// Returns what PostgreSQL has about an account: the cart, and the rows that belong to its
-    /// orders.
-    pub async fn customer_data(
-        &self,
-        account: ShopperId,
-    ) -> Result<serde_json::Value, DatabaseError> {
-        let read = sqlx::query_scalar(
-            "with own as (select * from shop_order
-                          where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
-                              and owner_of(shopper_id, contact) = $1),
-                  ids as (select array(select id from own) as list)
-             select jsonb_build_object(
-                 'cart', (select record from cart where shopper_id = $1),
-                 'orders', (select jsonb_agg(to_jsonb(own) - 'idempotency_key' order by placed_at) from own),
-                 'items', (select jsonb_agg(to_jsonb(item) order by order_id, position) from order_item item where order_id = any(ids.list)),
-                 'history', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'at', at, 'change', change, 'reason', reason, 'withdrawal', withdrawal)
-                                              order by order_id, version) from order_transition where order_id = any(ids.list)),
-                 'notes', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'at', at, 'text', text) order by order_id, number)
-                           from order_note where order_id = any(ids.list)),
-                 'payments', (select jsonb_agg(to_jsonb(payment)) from payment where order_id = any(ids.list)),
-                 'documents', (select jsonb_agg(one) from (select to_jsonb(document) as one from document where order_id = any(ids.list) union all
-                                                           select to_jsonb(seller_document) from seller_document where order_id = any(ids.list)) issued),
-                 'licence_keys', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'sku', sku, 'content', content) order by id)
-                                  from licence_key where order_id = any(ids.list)),
-                 'open_payments', (select jsonb_agg(to_jsonb(held) order by created_at) from hold_contact held
-                                   where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
-                                       and owner_of(shopper_id, contact) = $1),
-                 'opened_downloads', (select jsonb_agg(to_jsonb(opened) order by at) from opened_download opened where order_id = any(ids.list)),
-                 'browsers', (select jsonb_agg(to_jsonb(browser)) from order_browser browser where order_id = any(ids.list)))
-             from ids",
-        );
-        within(read.bind(account.uuid()).fetch_one(&self.sql)).await
-    }
-
-    /// Deletes the contacts of an erased account's closed orders, what people wrote about them, and
-    /// the billing details of those without an invoice. Returns whether there are open ones.
-    ///
-    /// Opened downloads stay, because they prove that the right to withdraw has ended. Sold licence
-    /// keys stay, so that nobody else gets them.
-    pub async fn erase_contacts(&self, account: ShopperId) -> Result<bool, DatabaseError> {
-        let owned = "shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
-                     and owner_of(shopper_id, contact) = $1 and contact is not null";
-        let closed = format!(
-            "(status in ('delivered', 'cancelled', 'partly_returned', 'returned')
-              or status = 'shipped' and not exists (
-                  select from order_transition where order_id = shop_order.id and at > now() - interval '{ARRIVED_AFTER_DAYS} days'))"
-        );
-        let erase = format!("update shop_order set contact = null where {owned} and {closed}");
-        let browsers = format!(
-            "delete from order_browser where order_id in (select id from shop_order where {owned})"
-        );
-        // Staff may have written about the customer.
-        let notes = format!(
-            "delete from order_note where order_id in (select id from shop_order where {owned} and {closed})"
-        );
-        // The names of withdrawals stay as proof, like those of the addresses.
-        let history = format!(
-            "update order_transition set withdrawal = withdrawal - 'contact', reason = null
-             where (withdrawal is not null or reason is not null)
-                 and order_id in (select id from shop_order where {owned} and {closed})"
-        );
-        let open = format!("select exists (select from shop_order where {owned} and not {closed})");
-        // Tax law keeps the buyer of an invoice, whom later credit notes name too.
-        let billing = "update shop_order set price = price - 'billing'
-             where shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
-                 and owner_of(shopper_id, contact) = $1 and status = 'cancelled' and price ? 'billing'
-                 and not exists (select from document where order_id = shop_order.id)
-                 and not exists (select from document_due where order_id = shop_order.id)
-                 and not exists (select from seller_document where order_id = shop_order.id)";
-        within(async {
-            // While the contacts are there, they name the owner.
-            sqlx::query(AssertSqlSafe(browsers))
-                .bind(account.uuid())
-                .execute(&self.sql)
-                .await?;
-            sqlx::query(AssertSqlSafe(notes))
-                .bind(account.uuid())
-                .execute(&self.sql)
-                .await?;
-            sqlx::query(AssertSqlSafe(history))
-                .bind(account.uuid())
-                .execute(&self.sql)
-                .await?;
-            sqlx::query(billing)
-                .bind(account.uuid())
-                .execute(&self.sql)
-                .await?;
-            sqlx::query(AssertSqlSafe(erase))
-                .bind(account.uuid())
-                .execute(&self.sql)
-                .await?;
-            let has_open: bool = sqlx::query_scalar(AssertSqlSafe(open))
-                .bind(account.uuid())
-                .fetch_one(&self.sql)
-                .await?;
-            if !has_open {
-                sqlx::query("delete from guest_link where account_id = $1")
-                    .bind(account.uuid())
-                    .execute(&self.sql)
-                    .await?;
-            }
-            Ok(has_open)
-        })
-        .await
     }
 
     /// Returns whether `shopper` may see and change an order. Only PostgreSQL's `owner_of` decides

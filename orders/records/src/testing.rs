@@ -60,6 +60,7 @@ pub fn accepted(shopper: u128, lines: &[(&str, u32, i64)]) -> AcceptedOrder {
         shopper: ShopperId::new(Uuid::from_u128(shopper)),
         key: None,
         contact: Some(Contact::Email("ada@example.org".to_owned())),
+        wants_news: false,
         address,
         titles: priced
             .quote

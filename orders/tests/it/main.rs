@@ -42,6 +42,7 @@ mod paying;
 mod payment_crashes;
 mod payment_page;
 mod payments;
+mod personal_data;
 mod provider_reads;
 mod provider_rules;
 mod queries;

@@ -55,6 +55,8 @@ pub struct Checkouts {
     pub last_ended: Option<OrderId>,
     /// The client does not wait until PostgreSQL has the order.
     pub responds_async: bool,
+    /// The shopper asks for the newsletter.
+    pub wants_news: bool,
 }
 
 /// The order that this checkout or an earlier one made.

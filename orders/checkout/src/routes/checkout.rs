@@ -4,9 +4,9 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, header};
-use orders_api::{ASKED_AT_HEADER, CheckoutRequest, Order, RESPOND_ASYNC};
+use orders_api::{ASKED_AT_HEADER, CheckoutRequest, Order, RESPOND_ASYNC, WANTS_NEWS_HEADER};
 use orders_http::{client, idempotency_key};
-use storefront_service::{Context, ProblemResponse, StrictJson};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid};
 use storefront_types::{IdempotencyKey, Problem};
 
 use crate::{
@@ -25,7 +25,9 @@ use crate::{
 /// `402` with `next_action`: the shopper must confirm the payment; afterwards, repeat the same
 /// request. With `Prefer: respond-async`, a new order gets `202` without waiting for PostgreSQL.
 #[utoipa::path(post, tag = "checkout_routes", path = orders_api::paths::CHECKOUT, request_body = CheckoutRequest,
-    params(("Idempotency-Key" = inline(Option<IdempotencyKey>), Header)),
+    params(("Idempotency-Key" = inline(Option<IdempotencyKey>), Header),
+        ("Wants-News" = Option<bool>, Header,
+            description = "`true` if the shopper asked for the newsletter. The order's e-mail address gets a link that confirms it.")),
     responses((status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 401, body = Problem),
         (status = 402, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 429, body = Problem),
         (status = 503, body = Problem), (status = 504, body = Problem)))]
@@ -37,11 +39,13 @@ pub(super) async fn checkout(
 ) -> Result<Response, ProblemResponse> {
     let key = idempotency_key(&headers)?;
     let body = checked(body)?;
+    let wants_news = wants_news(&headers)?;
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
     checkouts.services.network = client(&headers);
     checkouts.language = language(&headers);
+    checkouts.wants_news = wants_news;
     checkouts.time_zone = Some(app.business.zone());
     let asked_at = headers.get(ASKED_AT_HEADER);
     checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
@@ -69,6 +73,14 @@ pub(super) async fn checkout(
         response.headers_mut().insert("preference-applied", applied);
     }
     Ok(response)
+}
+
+fn wants_news(headers: &HeaderMap) -> Result<bool, ProblemResponse> {
+    match headers.get(WANTS_NEWS_HEADER).map(HeaderValue::as_bytes) {
+        None | Some(b"false") => Ok(false),
+        Some(b"true") => Ok(true),
+        Some(_) => Err(invalid("Wants-News", "send true or false")),
+    }
 }
 
 fn prefers_async(headers: &HeaderMap) -> bool {

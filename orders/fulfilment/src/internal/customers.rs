@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::StatusCode;
-use orders_api::{EraseRequest, PurchaseAnswer, PurchaseRequest, messages};
+use orders_api::{EraseRequest, PersonalDataRequest, PurchaseAnswer, PurchaseRequest, messages};
 use orders_checkout::{CartRecord, Owner, erase_hold_contacts};
 use orders_http::{database_failed, failed};
 use storefront_service::{ProblemResponse, StrictJson, private};
@@ -41,6 +41,23 @@ pub(crate) async fn customer_data(
     Ok(private(StatusCode::OK, &data))
 }
 
+/// Like [`customer_data`], with all orders that have one of the contacts.
+pub(crate) async fn personal_data(
+    State(app): State<Arc<App>>,
+    StrictJson(person): StrictJson<PersonalDataRequest>,
+) -> Result<Response, ProblemResponse> {
+    let data = app.orders.personal_data(&person).await;
+    Ok(private(StatusCode::OK, &data.map_err(database_failed)?))
+}
+
+pub(crate) async fn guest_contacts(
+    State(app): State<Arc<App>>,
+    Path(guest): Path<ShopperId>,
+) -> Result<Response, ProblemResponse> {
+    let contacts = app.orders.guest_contacts(guest).await;
+    Ok(private(StatusCode::OK, &contacts.map_err(database_failed)?))
+}
+
 /// Deletes the cart of an erased account, and the contacts, notes and reasons of its closed orders.
 /// Invoices keep their addresses, because tax law requires them.
 pub(crate) async fn erase(
@@ -62,19 +79,35 @@ pub(crate) async fn erase(
         .carts
         .change(&Owner { shopper, home }, empty)
         .await?;
-    erase_hold_contacts(&app.sql, shopper)
+    let person = PersonalDataRequest::new(shopper, Vec::new(), None);
+    let has_open_orders = erase_orders(&app, &person).await?;
+    Ok(erasure_response(is_undecided || has_open_orders))
+}
+
+/// Like [`erase`], with all orders that have one of the contacts, and without the cart.
+pub(crate) async fn erase_personal_data(
+    State(app): State<Arc<App>>,
+    StrictJson(person): StrictJson<PersonalDataRequest>,
+) -> Result<Response, ProblemResponse> {
+    Ok(erasure_response(erase_orders(&app, &person).await?))
+}
+
+/// Returns whether the person has open orders.
+async fn erase_orders(app: &App, person: &PersonalDataRequest) -> Result<bool, ProblemResponse> {
+    erase_hold_contacts(&app.sql, person.shopper_id)
         .await
         .map_err(|error| failed(&error, messages::retry_later()))?;
     let has_open_orders = app
         .orders
-        .erase_contacts(shopper)
+        .erase_personal_data(person)
         .await
         .map_err(|error| failed(&error, messages::retry_later()))?;
-    let is_done = !is_undecided && !has_open_orders;
-    Ok(if is_done {
-        StatusCode::NO_CONTENT
-    } else {
-        StatusCode::ACCEPTED
+    Ok(has_open_orders)
+}
+
+fn erasure_response(has_more: bool) -> Response {
+    match has_more {
+        true => StatusCode::ACCEPTED.into_response(),
+        false => StatusCode::NO_CONTENT.into_response(),
     }
-    .into_response())
 }

@@ -210,6 +210,7 @@ impl Checkouts {
             shopper: asked.owner.shopper,
             key: asked.key.clone(),
             contact: request.contact.clone(),
+            wants_news: self.wants_news,
             address: request.delivery_address.clone(),
             titles: lines.map(|line| cart.title_of(&line.sku)).collect(),
             priced: Priced {
