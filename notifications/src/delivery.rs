@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use catalog_api::{CurrentBrand, SellerNotice};
-use notifications_api::{NoticeDetails, NoticeKind, Recipient};
+use notifications_api::{ConsentSource, NoticeDetails, NoticeKind, Recipient};
 use orders_api::{BankAccountNotice, ConsumerRules, OrderWithBrowsers, PushSubscription};
 use serde::Deserialize;
 use storefront_service::background_context;
 use storefront_token::Viewer;
-use storefront_types::Money;
+use storefront_types::{Money, OrderId};
 
 use crate::{
     admission::{Admission, Applicant},
@@ -16,7 +16,7 @@ use crate::{
     alert::ProductData,
     bank_account::NEW_IBAN,
     batch::Batch,
-    kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, WITHDRAWAL_NOTICE},
+    kind::{BACK_IN_STOCK, CHECKOUT_OPT_IN, CODE, Kind, MESSAGE, NEWSLETTER, WITHDRAWAL_NOTICE},
     letter::{Facts, Letter, OrderSummary, withdrawal_of},
     look::Look,
     orders::Orders,
@@ -68,6 +68,9 @@ impl Delivery {
     ) -> Result<&'static str, Failure> {
         if message.is_expired {
             return Ok("expired");
+        }
+        if message.kind == CHECKOUT_OPT_IN {
+            return self.attempt_opt_in(message).await;
         }
         let brand = self.brand.get(&background_context()).await;
         let shop = brand.name.as_str();
@@ -133,6 +136,23 @@ impl Delivery {
             }
         };
         self.send(message, &to, letter, topic).await
+    }
+
+    /// Anybody can type an address into the checkout, so its owner has to confirm.
+    async fn attempt_opt_in(&self, message: &Claimed) -> Result<&'static str, Failure> {
+        let id = OrderId::deserialize(&message.data["order"])?;
+        let Some(order) = self.orders.order(id).await.map_err(Failure::Later)? else {
+            return Ok("no-order");
+        };
+        let contact = order.detail.contact.as_ref();
+        let Some(to @ Target::Email(_)) = contact.and_then(Target::of_contact) else {
+            return Ok("no-email");
+        };
+        let language = order.language.as_deref().unwrap_or(&message.language);
+        self.queue
+            .ask_for_newsletter(&to, ConsentSource::Checkout, None, language)
+            .await?;
+        Ok("asked")
     }
 
     /// Sellers need these messages for their work, so they cannot stop them.

@@ -14,7 +14,7 @@ use storefront_service::{
 use time::OffsetDateTime;
 
 use crate::{
-    kind::Kind,
+    kind::{CHECKOUT_OPT_IN, Kind},
     letter::Facts,
     queue::{EventMessage, Queue},
     seller_part,
@@ -67,6 +67,22 @@ fn to_sellers(event: &Event, now: OffsetDateTime) -> Result<Vec<EventMessage>, s
     Ok(messages)
 }
 
+/// Returns the request for the newsletter in a new order.
+fn opt_in(event: &Event, now: OffsetDateTime) -> Option<EventMessage> {
+    let expires_at = event.time + MESSAGE_TTL;
+    let is_wanted = event.data["wants_news"] == true && event.data["has_contact"] != false;
+    let order = event.data["order_id"].as_str()?;
+    (is_wanted && expires_at > now).then(|| EventMessage {
+        event_id: format!("opt-in-{order}"),
+        kind: CHECKOUT_OPT_IN,
+        may_have_contact: true,
+        may_have_browsers: false,
+        // With `order_id`, older services would take it for a message from staff.
+        data: serde_json::json!({"order": order}),
+        expires_at,
+    })
+}
+
 pub(crate) struct Events {
     pub(crate) stream: EventStream,
     pub(crate) queue: Queue,
@@ -110,6 +126,7 @@ impl Events {
         let mut messages = Vec::new();
         for event in &batch.events {
             let now = OffsetDateTime::now_utc();
+            messages.extend(opt_in(event, now));
             match message(event, now).and_then(|own| Ok((own, to_sellers(event, now)?))) {
                 Ok((own, others)) => messages.extend(own.into_iter().chain(others)),
                 // It will not get better, so continue with the next event.

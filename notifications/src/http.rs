@@ -19,6 +19,7 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
     alert::MAX_OF_ADDRESS,
+    consent,
     kind::CODE,
     letter::render,
     look::Look,
@@ -45,6 +46,8 @@ fn routes() -> OpenApiRouter<Arc<Api>> {
         .routes(routes!(send_notice))
         .routes(routes!(add_alert))
         .routes(routes!(newsletter::ask))
+        .routes(routes!(consent::change_consents))
+        .routes(routes!(consent::subscribed))
         .routes(routes!(erase))
         .routes(routes!(customer_data))
         .routes(routes!(push_key))
@@ -177,7 +180,8 @@ async fn customer_data(
     ))
 }
 
-/// Deletes the messages and wishes of an erased account. Blocked addresses stay blocked.
+/// Deletes the messages and wishes of an erased person. Blocked addresses stay blocked, and no import
+/// subscribes them.
 #[utoipa::path(post, path = paths::ERASURES, request_body = Addresses, responses((status = 204)))]
 async fn erase(
     State(api): State<Arc<Api>>,

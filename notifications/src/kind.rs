@@ -14,6 +14,9 @@ pub(crate) const MESSAGE: &str = "message";
 pub(crate) const WITHDRAWAL_NOTICE: &str = "withdrawal-notice";
 /// Asks whether the owner of an address wants the newsletter.
 pub(crate) const NEWSLETTER: &str = "newsletter";
+/// Sends nothing: reads the contact of an order whose shopper asked for the newsletter, which then gets a
+/// [`NEWSLETTER`].
+pub(crate) const CHECKOUT_OPT_IN: &str = "checkout-opt-in";
 
 /// The names of all messages.
 pub(crate) fn names() -> impl Iterator<Item = &'static str> {

@@ -9,6 +9,7 @@ mod alert;
 mod bank_account;
 mod batch;
 mod config;
+mod consent;
 mod database;
 mod delivery;
 mod distance;

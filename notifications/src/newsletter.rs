@@ -5,11 +5,13 @@ use std::{sync::Arc, time::Duration};
 use axum::{Json, extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use minijinja::{context, value::Serde};
-use notifications_api::{NewsletterRequest, Subscriber, paths};
+use notifications_api::{
+    ConsentSource, NewsletterRequest, Subscriber, SubscriberWithSource, messages, paths,
+};
 use orders_api::CLIENT_HEADER;
 use serde::Deserialize;
 use storefront_service::database::Pool;
-use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid};
+use storefront_service::{ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field};
 use storefront_types::{Page, Problem, ProblemType};
 use time::OffsetDateTime;
 use utoipa::IntoParams;
@@ -37,20 +39,21 @@ const PAGE: u32 = 1_000;
 impl Queue {
     /// Sends the link that confirms an address. Returns `false` if the client has entered too many.
     ///
-    /// An address that gets the newsletter already needs no link. One whose owner did not want it
-    /// gets no other link for 30 days.
-    async fn ask_for_newsletter(
+    /// An owner who has subscribed here needs no link. An imported one gets it, so that no later file
+    /// withdraws the consent. One who did not want it gets no other link for 30 days.
+    pub(crate) async fn ask_for_newsletter(
         &self,
         to: &Target,
-        client: &str,
+        source: ConsentSource,
+        client: Option<&str>,
         language: &str,
     ) -> Result<bool, sqlx::Error> {
         let ask = sqlx::query_scalar(
             "with known as (select count(*) < $4 as has_room from newsletter where client = $2 and asked_at > now() - interval '1 hour'),
                  asked as (
-                     insert into newsletter as before (address, client, language) select $1, $2, $3 from known where has_room
-                     on conflict (address) do update set client = excluded.client, language = excluded.language, asked_at = now()
-                     where (before.confirmed_at is null or before.ended_at is not null)
+                     insert into newsletter as before (address, client, language, asked_in) select $1, $2, $3, $6 from known where has_room
+                     on conflict (address) do update set client = excluded.client, language = excluded.language, asked_in = $6, asked_at = now()
+                     where (before.confirmed_at is null or before.ended_at is not null or before.source in ('import', 'legacy'))
                          and before.asked_at < now() - case when before.confirmed_at is null and before.ended_at is not null
                                                             then interval '30 days' else interval '10 minutes' end
                      returning address, language),
@@ -65,6 +68,7 @@ impl Queue {
             .bind(language)
             .bind(MAX_OF_CLIENT)
             .bind(NEWSLETTER)
+            .bind(source.as_str())
             .fetch_one(&self.sql)
             .await?;
         self.bell.notify_waiters();
@@ -74,7 +78,7 @@ impl Queue {
     /// Returns `false` if the shop has deleted the address, because nobody confirmed it in time.
     async fn confirm_newsletter(&self, address: &str) -> Result<bool, sqlx::Error> {
         let confirm = sqlx::query(
-            "update newsletter set confirmed_at = now(), ended_at = null, client = null where address = $1",
+            "update newsletter set confirmed_at = now(), source = asked_in, ended_at = null, client = null where address = $1",
         );
         let confirmed = confirm.bind(address).execute(&self.sql).await?;
         Ok(confirmed.rows_affected() > 0)
@@ -99,7 +103,10 @@ pub(crate) async fn ask(
         .get(CLIENT_HEADER)
         .and_then(|client| client.to_str().ok())
         .unwrap_or_default();
-    let has_room = api.queue.ask_for_newsletter(&to, client, &language).await;
+    let has_room = api
+        .queue
+        .ask_for_newsletter(&to, ConsentSource::Form, Some(client), &language)
+        .await;
     if has_room.map_err(database_error)? {
         return Ok(StatusCode::ACCEPTED);
     }
@@ -178,38 +185,54 @@ struct SubscribersQuery {
     /// `next_cursor` of the previous page.
     #[serde(default)]
     cursor: String,
+    /// A part of the address.
+    #[serde(default)]
+    q: String,
+    /// 1,000 by default.
+    #[param(minimum = 1, maximum = 1000)]
+    limit: Option<u32>,
 }
 
 pub(crate) fn staff_routes() -> OpenApiRouter<Subscribers> {
     OpenApiRouter::new().routes(routes!(subscribers))
 }
 
-/// Lists the confirmed addresses for the newsletter, 1,000 on each page.
+/// Lists the addresses that get the newsletter, with the source and the date of their consent.
 #[utoipa::path(get, path = "/admin/v1/newsletter", params(SubscribersQuery), extensions(("x-permission" = json!("export"))),
-    responses((status = 200, body = Page<Subscriber>)))]
+    responses((status = 200, body = Page<SubscriberWithSource>)))]
 async fn subscribers(
     State(Subscribers { sql, stop_list }): State<Subscribers>,
     StrictQuery(query): StrictQuery<SubscribersQuery>,
-) -> Result<Json<Page<Subscriber>>, ProblemResponse> {
-    let read = sqlx::query_as::<_, (String, String, OffsetDateTime)>(
-        "select address, language, confirmed_at from newsletter
-         where confirmed_at is not null and ended_at is null and address > $1 order by address limit $2",
+) -> Result<Json<Page<SubscriberWithSource>>, ProblemResponse> {
+    let limit = query.limit.unwrap_or(PAGE);
+    if !(1..=PAGE).contains(&limit) {
+        return Err(invalid_field("limit", messages::out_of_range(PAGE)));
+    }
+    let read = sqlx::query_as::<_, (String, String, OffsetDateTime, Option<String>)>(
+        "select address, language, confirmed_at, source from newsletter
+         where confirmed_at is not null and ended_at is null and address > $1 and strpos(address, $3) > 0
+         order by address limit $2",
     );
     let found = read
         .bind(::texts::clean::line(&query.cursor))
-        .bind(i64::from(PAGE) + 1)
+        .bind(i64::from(limit) + 1)
+        .bind(::texts::clean::line(&query.q).to_lowercase())
         .fetch_all(&sql)
         .await
         .map_err(database_error)?;
-    let items = found.into_iter().map(|(address, language, confirmed_at)| {
-        let to = Target::stored(&address);
-        Subscriber {
-            unsubscribe: to.and_then(|to| stop_list.link(&to, Topic::Newsletter, &language)),
-            address,
-            language,
-            confirmed_at,
-        }
-    });
-    let last = |subscriber: &Subscriber| subscriber.address.clone();
-    Ok(Json(Page::first(items.collect(), PAGE, last)))
+    let items = found
+        .into_iter()
+        .map(|(address, language, confirmed_at, source)| {
+            let to = Target::stored(&address);
+            let subscriber = Subscriber {
+                unsubscribe: to.and_then(|to| stop_list.link(&to, Topic::Newsletter, &language)),
+                address,
+                language,
+                confirmed_at,
+            };
+            let source = source.as_deref().and_then(ConsentSource::parse);
+            SubscriberWithSource::new(subscriber, source.unwrap_or_default())
+        });
+    let last = |last: &SubscriberWithSource| last.subscriber.address.clone();
+    Ok(Json(Page::first(items.collect(), limit, last)))
 }

@@ -410,9 +410,10 @@ impl Queue {
             "select jsonb_build_object(
                  'messages', (select jsonb_agg(jsonb_build_object('to', recipient, 'kind', kind, 'text', data ->> 'text', 'at', created_at,
                                                                   'outcome', outcome) order by created_at)
-                              from message where recipient = any($1) and kind <> 'code'),
+                              from message where recipient = any($1::text[]) and kind <> 'code'),
                  'stock_alerts', (select jsonb_agg(to_jsonb(alert)) from stock_alert alert where recipient = any($1)),
                  'newsletter', (select jsonb_agg(to_jsonb(subscriber) - 'client') from newsletter subscriber where address = any($1)),
+                 'unsubscribed_at', (select max(at) from newsletter_opt_out, unnest($1::text[]) as address where hash = address_hash(address)),
                  'blocked', (select jsonb_agg(to_jsonb(blocked)) from blocked_address blocked where address = any($1)))",
         );
         let addresses: Vec<&str> = addresses.iter().map(Target::as_str).collect();
@@ -422,6 +423,7 @@ impl Queue {
     pub(crate) async fn erase(&self, addresses: &[Target]) -> Result<(), sqlx::Error> {
         let addresses: Vec<&str> = addresses.iter().map(Target::as_str).collect();
         for table in [
+            "select note_opt_out(address, now()) from unnest($1::text[]) as address",
             "delete from stock_alert where recipient = any($1)",
             "delete from newsletter where address = any($1)",
             "delete from message where recipient = any($1)",

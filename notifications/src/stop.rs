@@ -163,8 +163,10 @@ impl StopList {
     /// never confirmed it.
     async fn end_newsletter(&self, address: &str) -> Result<(), sqlx::Error> {
         let end = sqlx::query(
-            "update newsletter set confirmed_at = case when asked_at > ended_at then null else confirmed_at end, ended_at = now()
-             where address = $1",
+            "with ended as (
+                 update newsletter set confirmed_at = case when asked_at > ended_at then null else confirmed_at end, ended_at = now()
+                 where address = $1)
+             select note_opt_out($1, now())",
         );
         end.bind(address).execute(&self.sql).await.map(drop)
     }

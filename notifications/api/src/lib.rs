@@ -3,6 +3,7 @@
 //! Messages about orders need no request, because `notifications` follows the events of `orders`.
 
 mod client;
+mod consent;
 pub mod messages;
 
 use serde::{Deserialize, Serialize};
@@ -11,6 +12,7 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 pub use client::{ClientError, NotificationsClient};
+pub use consent::{ConsentChange, ConsentSource, MAX_CONSENTS, SubscriberWithSource};
 
 /// The languages of messages. The first one is the default.
 pub const LANGUAGES: [&str; 2] = ["en", "de"];
@@ -25,6 +27,10 @@ pub mod paths {
     pub const ALERTS: &str = "/v1/stock-alerts";
     /// `POST` [`crate::NewsletterRequest`]. Internal.
     pub const NEWSLETTER: &str = "/v1/newsletter";
+    /// `POST` a list of [`crate::ConsentChange`]. Internal.
+    pub const CONSENTS: &str = "/v1/consents";
+    /// `POST` a list of e-mail addresses: those that get the newsletter. Internal.
+    pub const SUBSCRIBED: &str = "/v1/subscribed";
     /// `POST` [`crate::Addresses`]: deletes what belongs to the addresses. Internal.
     pub const ERASURES: &str = "/v1/erasures";
     /// `POST` [`crate::Addresses`]: everything that belongs to the addresses. Internal.

@@ -1,11 +1,16 @@
 //! Addresses for the newsletter, from the form to the file of the merchant.
 
-use notifications_api::{NewsletterRequest, Recipient, paths};
+use notifications_api::{
+    ConsentChange,
+    ConsentSource::{self, Account, Import, Legacy},
+    NewsletterRequest, Recipient, paths,
+};
 use orders_api::CLIENT_HEADER;
 use reqwest::Method;
-use serde_json::Value;
+use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_support::{Client, Request, ServiceProcess};
+use test_support::{Client, Request, ServiceProcess, eventually};
+use time::{Duration, OffsetDateTime};
 
 use super::running::Running;
 
@@ -140,4 +145,133 @@ async fn an_owner_who_says_no_is_not_asked_again() {
     };
     assert_eq!(letters(29).await, 1);
     assert_eq!(letters(31).await, 2);
+}
+
+/// Passes a consent as `accounts` does, `age_s` seconds after it was given or withdrawn.
+async fn pass(shop: &Client, address: &str, source: ConsentSource, is_given: bool, age_s: i64) {
+    let at = OffsetDateTime::now_utc() - Duration::seconds(age_s);
+    let change = ConsentChange::new(address.to_owned(), "en".to_owned(), source, is_given, at);
+    shop.post(paths::CONSENTS, json!({"items": [change]}))
+        .await
+        .expect(204);
+}
+
+/// The source of each subscriber, in the order of their addresses.
+async fn sources(running: &Running, service: &ServiceProcess) -> Value {
+    let all = subscribers(running, service).await;
+    all.iter().map(|one| one["source"].clone()).collect()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_corrected_file_withdraws_only_what_an_import_gave() {
+    let running = Running::start().await;
+    let service = running.notifications("eu").await;
+    let shop = Client::new(service.http);
+    for (source, is_given, expected) in [
+        (Legacy, true, json!(["legacy"])),
+        (Import, false, json!([])),
+        (Import, true, json!(["import"])),
+        (Account, true, json!(["account"])),
+        (Import, false, json!(["account"])),
+        (Import, true, json!(["account"])),
+        (Account, false, json!([])),
+        (Import, true, json!([])),
+        (Legacy, true, json!([])),
+        (Account, true, json!(["account"])),
+    ] {
+        pass(&shop, ADA, source, is_given, 0).await;
+        let found = sources(&running, &service).await;
+        assert_eq!(found, expected, "after {source:?} said {is_given}");
+    }
+    // A request that was repeated, or took long, arrives after a later one.
+    pass(&shop, ADA, Account, false, 60).await;
+    assert_eq!(sources(&running, &service).await, json!(["account"]));
+    pass(&shop, ADA, Account, false, 0).await;
+    pass(&shop, ADA, Account, true, 60).await;
+    assert_eq!(sources(&running, &service).await, json!([]));
+    pass(&shop, "no address", Import, true, 0).await;
+    assert_eq!(sources(&running, &service).await, json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_import_never_overrides_an_unsubscribe_or_an_erasure() {
+    let running = Running::start().await;
+    let service = running.notifications("eu").await;
+    let shop = Client::new(service.http);
+    let all = [ADA, "bo@example.org", "cy@example.org", "di@example.org"];
+    let import = async || {
+        for address in all {
+            pass(&shop, address, Import, true, 0).await;
+        }
+        shop.post(paths::SUBSCRIBED, json!({"items": all}))
+            .await
+            .expect(200)
+            .json()
+    };
+    assert_eq!(import().await, json!(all));
+    let listed = subscribers(&running, &service).await;
+    let unsubscribe = listed[0]["unsubscribe"].as_str().unwrap();
+    shop.request(Method::POST, unsubscribe).await.expect(200);
+    let erased = json!({"items": [{"email": all[1]}]});
+    shop.post(paths::ERASURES, erased).await.expect(204);
+    // This is all that an earlier release writes for an unsubscribe.
+    let mut sql = running.sql().await;
+    let ended =
+        "update newsletter set ended_at = now() - interval '31 days' where address like 'cy@%'";
+    sqlx::query(ended).execute(&mut sql).await.unwrap();
+    assert_eq!(import().await, json!([all[3]]));
+
+    service.run_job("tidy").await;
+    assert_eq!(import().await, json!([all[3]]));
+    let kept = sqlx::query_scalar("select address from newsletter order by address");
+    let kept: Vec<String> = kept.fetch_all(&mut sql).await.unwrap();
+    assert_eq!(kept, [ADA, all[3]]);
+    let staff = running.staff(&service, Permission::Export);
+    for (text, found) in [("DI@", 1), ("%25", 0)] {
+        let page = staff.read(&format!("newsletter?q={text}")).await;
+        assert_eq!(page["items"].as_array().unwrap().len(), found, "{text}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_box_in_the_checkout_asks_the_owner_of_the_address() {
+    let running = Running::start().await;
+    let service = running.notifications("eu").await;
+    for (contact, wants_news) in [
+        (json!({"email": "bo@example.org"}), false),
+        (json!({"phone_number": "+4930123456"}), true),
+        (json!({"email": ADA}), true),
+    ] {
+        let order = running.order(Some(contact));
+        let data = json!({"order_id": order, "lines": [], "wants_news": wants_news});
+        running.publish_data("order-placed", &order, 1, data).await;
+    }
+    let letter = eventually("the link", async || {
+        let mut all = running.received(ADA).await.into_iter();
+        all.find(|one| one.text.contains(paths::CONFIRM_NEWSLETTER))
+    })
+    .await;
+    service.settle().await;
+    let asked = sqlx::query_scalar("select address from newsletter");
+    let asked: Vec<String> = asked.fetch_all(&mut running.sql().await).await.unwrap();
+    assert_eq!(asked, [ADA]);
+    assert_eq!(sources(&running, &service).await, json!([]));
+    let confirm = link(&letter.text, paths::CONFIRM_NEWSLETTER);
+    let shop = Client::new(service.http);
+    shop.request(Method::POST, confirm).await.expect(200);
+    assert_eq!(sources(&running, &service).await, json!(["checkout"]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_file_withdraws_an_imported_consent_that_its_owner_has_confirmed() {
+    let running = Running::start().await;
+    let service = running.notifications("eu").await;
+    let shop = Client::new(service.http);
+    pass(&shop, ADA, Import, true, 0).await;
+    enter(&shop, "1", email(ADA)).await.expect(202);
+    let letter = running.first(ADA).await;
+    let confirm = link(&letter.text, paths::CONFIRM_NEWSLETTER);
+    shop.request(Method::POST, confirm).await.expect(200);
+    pass(&shop, ADA, Import, false, 0).await;
+    assert_eq!(sources(&running, &service).await, json!(["form"]));
 }
