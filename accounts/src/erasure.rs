@@ -1,21 +1,25 @@
-//! Deletes the data of erased accounts in the other services. PostgreSQL remembers each task until
-//! the service has confirmed it.
+//! Deletes the data of erased people in the other services. PostgreSQL remembers each task until the
+//! service has confirmed it.
 
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 
 use http::StatusCode;
 use notifications_api::{Addresses, NotificationsClient, Recipient};
-use orders_api::{EraseRequest, paths};
+use orders_api::{EraseRequest, PersonalDataRequest, paths};
+use serde::Serialize;
 use shopify::history::{self, HistoryErasure};
 use sqlx::PgConnection;
-use storefront_service::database::Pool;
+use storefront_service::database::{Pool, Transaction};
 use storefront_service::{
     background_context,
     jobs::{Job, Progress, finish_item},
 };
 use storefront_tls::Peers;
 use storefront_types::ShopperId;
+use time::OffsetDateTime;
 use uuid::Uuid;
+
+use crate::{session, state::OtherServices};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -25,22 +29,17 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
 const ORDERS: &str = "orders";
 const NOTIFICATIONS: &str = "notifications";
 const CATALOG: &str = "catalog";
+/// The orders with one of the addresses. Older services never take this task.
+const ORDERS_BY_CONTACT: &str = "orders-by-contact";
 
-/// A service that still has data of an erased account.
+/// A service that still has data of an erased person.
 #[derive(sqlx::FromRow)]
 struct Task {
     account_id: Uuid,
     service: String,
     home: String,
     addresses: Vec<String>,
-}
-
-/// The other services that store data about customers.
-#[derive(Clone)]
-pub(crate) struct OtherServices {
-    pub(crate) orders: Peers,
-    pub(crate) catalogs: Peers,
-    pub(crate) notifications: Peers,
+    requested_at: OffsetDateTime,
 }
 
 #[derive(Clone)]
@@ -50,16 +49,120 @@ pub(crate) struct Erasures {
     pub(crate) others: OtherServices,
 }
 
-/// Adds the tasks. Call this in the transaction that deletes the account, before it deletes the
-/// account.
-pub(crate) async fn plan(sql: &mut PgConnection, account: ShopperId) -> Result<(), sqlx::Error> {
-    let plan = sqlx::query(
-        "insert into erasure (account_id, service, home, addresses)
-         select id, service, home, array(select address from contact where account_id = account.id)
-         from account, unnest($2::text[]) as service where id = $1",
+/// The contacts that stand for the owner of an account.
+#[derive(sqlx::FromRow)]
+pub(crate) struct Owner {
+    home: String,
+    /// For orders and messages: the verified ones, and the one that staff have named.
+    pub(crate) contacts: Vec<String>,
+    /// For imported orders: also a phone number that is all that the former shop knew.
+    pub(crate) imported_contacts: Vec<String>,
+}
+
+/// `None` if there is no such account.
+pub(crate) async fn owner(
+    sql: &mut PgConnection,
+    id: ShopperId,
+    named: &[String],
+) -> Result<Option<Owner>, sqlx::Error> {
+    let read = sqlx::query_as(
+        "select home, array(select address from own_contact where account_id = account.id and (is_verified or address = any($2))) as contacts,
+                array(select address from own_contact where account_id = account.id) as imported_contacts
+         from account where id = $1",
     );
-    plan.bind(account.uuid())
-        .bind([ORDERS, NOTIFICATIONS, CATALOG])
+    read.bind(id.uuid()).bind(named).fetch_optional(sql).await
+}
+
+/// Deletes an account, and adds the tasks for it and its [`Owner`].
+pub(crate) async fn erase_account(
+    sql: &mut Transaction,
+    id: ShopperId,
+    named: &[String],
+) -> Result<(), sqlx::Error> {
+    let Some(Owner {
+        home,
+        contacts,
+        imported_contacts,
+    }) = owner(sql, id, named).await?
+    else {
+        return Ok(());
+    };
+    remember(sql, &imported_contacts).await?;
+    session::end_all(sql, id).await?;
+    plan(sql, id, &home, &imported_contacts, &[ORDERS, CATALOG]).await?;
+    plan(
+        sql,
+        id,
+        &home,
+        &contacts,
+        &[ORDERS_BY_CONTACT, NOTIFICATIONS],
+    )
+    .await?;
+    let delete = sqlx::query("delete from account where id = $1");
+    delete.bind(id.uuid()).execute(&mut **sql).await.map(drop)
+}
+
+/// Adds the tasks for a person without an account.
+pub(crate) async fn erase_guest(
+    sql: &mut Transaction,
+    id: ShopperId,
+    contacts: &[String],
+) -> Result<(), sqlx::Error> {
+    remember(sql, contacts).await?;
+    // An import may have given the phone number to somebody else's account.
+    let unverified = sqlx::query(
+        "delete from contact where address = any($1) and address not in (select address from own_contact where address = any($1))",
+    );
+    unverified.bind(contacts).execute(&mut **sql).await?;
+    plan(sql, id, "", contacts, &[ORDERS_BY_CONTACT, NOTIFICATIONS]).await
+}
+
+/// Keeps imports from restoring these contacts. Takes the locks that imports and sign-ins take.
+async fn remember(sql: &mut PgConnection, contacts: &[String]) -> Result<(), sqlx::Error> {
+    let sorted = Vec::from_iter(BTreeSet::from_iter(contacts.iter().map(String::as_str)));
+    for statement in [
+        "select pg_advisory_xact_lock(hashtextextended(address, 0)) from unnest($1::text[]) address",
+        "delete from consent_change where address = any($1)",
+        "insert into erased_contact select contact_hash(address) from unnest($1::text[]) address on conflict do nothing",
+    ] {
+        sqlx::query(statement)
+            .bind(&sorted)
+            .execute(&mut *sql)
+            .await?;
+    }
+    Ok(())
+}
+
+/// Returns those of the contacts that were ever erased.
+pub(crate) async fn erased_among(
+    sql: &mut PgConnection,
+    contacts: &[&str],
+) -> Result<BTreeSet<String>, sqlx::Error> {
+    let read = sqlx::query_scalar::<_, String>(
+        "select address from unnest($1::text[]) as address where exists (select from erased_contact where hash = contact_hash(address))",
+    );
+    let erased = read.bind(contacts).fetch_all(sql).await?;
+    Ok(BTreeSet::from_iter(erased))
+}
+
+async fn plan(
+    sql: &mut PgConnection,
+    id: ShopperId,
+    home: &str,
+    addresses: &[String],
+    services: &[&str],
+) -> Result<(), sqlx::Error> {
+    let plan = sqlx::query(
+        "insert into erasure as before (account_id, service, home, addresses, next_at, due_at)
+         select $1, service, $2, $3, case when service = $5 then 'infinity' else now() end, now() from unnest($4::text[]) as service
+         on conflict (account_id, service) do update
+         set addresses = array(select distinct unnest(before.addresses || excluded.addresses)), requested_at = now(), due_at = now()",
+    );
+    plan.bind(id.uuid())
+        .bind(home)
+        .bind(addresses)
+        .bind(services)
+        .bind(ORDERS_BY_CONTACT)
         .execute(sql)
         .await
         .map(drop)
@@ -92,65 +195,63 @@ impl Erasures {
     /// Takes a task for a minute. If this process crashes, another one repeats the task.
     async fn next(&self) -> Result<Option<Task>, sqlx::Error> {
         let next = sqlx::query_as(
-            "update erasure set next_at = now() + interval '1 minute' where (account_id, service) =
-                 (select account_id, service from erasure where next_at <= now() order by next_at limit 1 for update skip locked)
-             returning account_id, service, home, addresses",
+            "update erasure set due_at = now() + interval '1 minute', next_at = greatest(next_at, now() + interval '1 minute')
+             where (account_id, service) = (select account_id, service from erasure where coalesce(due_at, next_at) <= now()
+                                            order by coalesce(due_at, next_at) limit 1 for update skip locked)
+             returning account_id, service, home, addresses, requested_at",
         );
         next.fetch_optional(&self.sql).await
     }
 
     async fn finish(&self, task: &Task) -> anyhow::Result<()> {
         let done = match task.service.as_str() {
-            ORDERS => self.erase_orders(task).await,
+            ORDERS | ORDERS_BY_CONTACT => self.erase_orders(task).await,
             CATALOG => self.erase(&self.others.catalogs, task).await,
             _ => self.erase_messages(task).await.map(|()| true),
         };
         let note = match done {
-            Ok(true) => "delete from erasure where account_id = $1 and service = $2",
+            Ok(true) => "delete from erasure where account_id = $1 and service = $2 and requested_at = $3",
             // Open orders need their contact until they are closed.
             Ok(false) => {
-                "update erasure set next_at = now() + interval '1 day' where account_id = $1 and service = $2"
+                "update erasure set due_at = now() + interval '1 day', next_at = greatest(next_at, now() + interval '1 day')
+                 where account_id = $1 and service = $2 and requested_at = $3"
             }
             Err(error) => anyhow::bail!(error),
         };
         sqlx::query(note)
             .bind(task.account_id)
             .bind(&task.service)
+            .bind(task.requested_at)
             .execute(&self.sql)
             .await?;
         Ok(())
     }
 
-    /// Imported orders belong to contacts, and all others to the account.
+    /// Imported orders come last: by then, `orders` keeps imports from restoring the contacts.
     async fn erase_orders(&self, task: &Task) -> Result<bool, String> {
         let orders = &self.others.orders;
-        let request = HistoryErasure {
+        let is_done = if task.service == ORDERS_BY_CONTACT {
+            let shopper = ShopperId::new(task.account_id);
+            let until = Some(task.requested_at);
+            let person = PersonalDataRequest::new(shopper, task.addresses.clone(), until);
+            ask(orders, paths::PERSONAL_DATA_ERASURES, &person).await?
+        } else {
+            self.erase(orders, task).await?
+        };
+        let imported = HistoryErasure {
             contacts: task.addresses.clone(),
         };
-        let response = orders
-            .post(&background_context(), history::ERASURE_PATH, &request)
-            .await;
-        match response.map_err(|error| error.to_string())?.status() {
-            StatusCode::NO_CONTENT => self.erase(orders, task).await,
-            status => Err(format!("`{ORDERS}` returned {status} for imported orders")),
-        }
+        ask(orders, history::ERASURE_PATH, &imported).await?;
+        Ok(is_done)
     }
 
-    /// Returns false if the shopper has open orders.
     async fn erase(&self, service: &Peers, task: &Task) -> Result<bool, String> {
         let home = task.home.parse().map_err(|error| format!("{error}"))?;
         let request = EraseRequest {
             shopper_id: ShopperId::new(task.account_id),
             home,
         };
-        let response = service
-            .post(&background_context(), paths::ERASURES, &request)
-            .await;
-        match response.map_err(|error| error.to_string())?.status() {
-            StatusCode::NO_CONTENT => Ok(true),
-            StatusCode::ACCEPTED => Ok(false),
-            status => Err(format!("`{}` returned {status}", task.service)),
-        }
+        ask(service, paths::ERASURES, &request).await
     }
 
     async fn erase_messages(&self, task: &Task) -> Result<(), String> {
@@ -158,5 +259,15 @@ impl Erasures {
             .erase(&background_context(), &addresses(&task.addresses))
             .await
             .map_err(|error| error.to_string())
+    }
+}
+
+/// Returns false if the person has open orders.
+async fn ask(service: &Peers, path: &str, request: &impl Serialize) -> Result<bool, String> {
+    let response = service.post(&background_context(), path, request).await;
+    match response.map_err(|error| error.to_string())?.status() {
+        StatusCode::NO_CONTENT => Ok(true),
+        StatusCode::ACCEPTED => Ok(false),
+        status => Err(format!("{path} returned {status}")),
     }
 }

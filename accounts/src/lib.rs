@@ -4,6 +4,7 @@
 //! edges and services verify on their own. So shoppers can buy while this service is down.
 
 mod config;
+mod consent;
 mod database;
 mod delivery;
 mod erasure;

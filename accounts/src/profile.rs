@@ -6,9 +6,8 @@ use accounts_api::{Export, Profile, ProfileChange, messages};
 use axum::{extract::State, response::IntoResponse};
 use http::{HeaderMap, StatusCode};
 use sqlx::PgConnection;
-use storefront_service::database::Transaction;
-use storefront_service::{ProblemResponse, StrictJson, invalid, invalid_field, private};
-use storefront_types::{Problem, ProblemType, ShopperId};
+use storefront_service::{Context, ProblemResponse, StrictJson, invalid, invalid_field, private};
+use storefront_types::{CallContext, Problem, ProblemType, ShopperId};
 use texts::clean;
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -31,7 +30,7 @@ struct Row {
     contacts: Vec<String>,
 }
 
-/// `None` if the account was erased.
+/// `None` if the account was erased. `wants_news` is the last known answer of the newsletter's list.
 pub(crate) async fn read(
     sql: &mut PgConnection,
     id: ShopperId,
@@ -75,23 +74,42 @@ impl Accounts {
             .map_err(|error| database_error(&error))?
             .ok_or_else(|| ProblemType::Unauthenticated.into())
     }
+
+    /// Like [`Self::profile`], with the current consent.
+    async fn shown_profile(
+        &self,
+        context: &CallContext,
+        id: ShopperId,
+    ) -> Result<Profile, ProblemResponse> {
+        let mut profile = self.profile(id).await?;
+        self.consents
+            .refresh(context, std::slice::from_mut(&mut profile))
+            .await;
+        Ok(profile)
+    }
 }
 
 /// Returns the profile.
 #[utoipa::path(get, path = accounts_api::paths::ME, responses((status = 200, body = Profile), (status = 401, body = Problem)))]
-pub(crate) async fn show(State(accounts): State<Arc<Accounts>>, headers: HeaderMap) -> Answer {
+pub(crate) async fn show(
+    State(accounts): State<Arc<Accounts>>,
+    Context(context): Context,
+    headers: HeaderMap,
+) -> Answer {
     let claims = accounts.shopper(&headers)?;
     Ok(private(
         StatusCode::OK,
-        &accounts.profile(claims.sub).await?,
+        &accounts.shown_profile(&context, claims.sub).await?,
     ))
 }
 
-/// Changes some fields of the profile.
+/// Changes some fields of the profile. `wants_news` subscribes the account's e-mail address to the
+/// newsletter, or unsubscribes all its addresses.
 #[utoipa::path(patch, path = accounts_api::paths::ME, request_body = ProfileChange,
     responses((status = 200, body = Profile), (status = 400, body = Problem), (status = 401, body = Problem)))]
 pub(crate) async fn change(
     State(accounts): State<Arc<Accounts>>,
+    Context(context): Context,
     headers: HeaderMap,
     StrictJson(ProfileChange {
         name,
@@ -117,8 +135,11 @@ pub(crate) async fn change(
         return Err(invalid_field("language", messages::invalid_language_tag()));
     }
     let change = sqlx::query(
-        "update account set name = coalesce($2, name), language = coalesce($3, language), wants_news = coalesce($4, wants_news)
-         where id = $1",
+        "with changed as (
+             update account set name = coalesce($2, name), language = coalesce($3, language), wants_news = coalesce($4, wants_news),
+                 news_copied_at = clock_timestamp()
+             where id = $1 returning id)
+         select queue_consent(id, 'account', $4) from changed where $4 is not null",
     );
     let change = change
         .bind(claims.sub.uuid())
@@ -131,7 +152,7 @@ pub(crate) async fn change(
         .map_err(|error| database_error(&error))?;
     Ok(private(
         StatusCode::OK,
-        &accounts.profile(claims.sub).await?,
+        &accounts.shown_profile(&context, claims.sub).await?,
     ))
 }
 
@@ -139,10 +160,11 @@ impl Accounts {
     /// Marks the session `current`.
     pub(crate) async fn export(
         &self,
+        context: &CallContext,
         id: ShopperId,
         current: Uuid,
     ) -> Result<Export, ProblemResponse> {
-        let profile = self.profile(id).await?;
+        let profile = self.shown_profile(context, id).await?;
         let addresses = read_addresses(self, id).await?;
         let wish_list = read_wishes(self, id).await?;
         let sessions = session::all(&self.sql, id, current)
@@ -159,32 +181,26 @@ impl Accounts {
 
 /// Returns everything that `accounts` knows about the shopper.
 #[utoipa::path(get, path = accounts_api::paths::EXPORT, responses((status = 200, body = Export), (status = 401, body = Problem)))]
-pub(crate) async fn export(State(accounts): State<Arc<Accounts>>, headers: HeaderMap) -> Answer {
+pub(crate) async fn export(
+    State(accounts): State<Arc<Accounts>>,
+    Context(context): Context,
+    headers: HeaderMap,
+) -> Answer {
     let claims = accounts.shopper(&headers)?;
     Ok(private(
         StatusCode::OK,
-        &accounts.export(claims.sub, claims.sid).await?,
+        &accounts.export(&context, claims.sub, claims.sid).await?,
     ))
 }
 
-pub(crate) async fn erase_account(sql: &mut Transaction, id: ShopperId) -> Result<(), sqlx::Error> {
-    session::end_all(sql, id).await?;
-    erasure::plan(sql, id).await?;
-    sqlx::query("delete from account where id = $1")
-        .bind(id.uuid())
-        .execute(&mut **sql)
-        .await
-        .map(drop)
-}
-
 /// Deletes the account with its addresses and sessions. The other services delete their data within
-/// minutes. Invoices keep what tax law requires.
+/// minutes, also in guest orders with its verified contacts. Invoices keep what tax law requires.
 #[utoipa::path(delete, path = accounts_api::paths::ME, responses((status = 204), (status = 401, body = Problem)))]
 pub(crate) async fn erase(State(accounts): State<Arc<Accounts>>, headers: HeaderMap) -> Answer {
     let claims = accounts.shopper(&headers)?;
     let erase = async {
         let mut transaction = accounts.sql.begin().await?;
-        erase_account(&mut transaction, claims.sub).await?;
+        erasure::erase_account(&mut transaction, claims.sub, &[]).await?;
         transaction.commit().await
     };
     erase

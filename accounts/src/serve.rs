@@ -13,13 +13,14 @@ use tokio_util::sync::CancellationToken;
 
 use crate::{
     config::ServeArgs,
+    consent::Consents,
     database,
     delivery::DeliveryCountries,
-    erasure::{self, Erasures, OtherServices},
+    erasure::{self, Erasures},
     http,
     identity::sms,
     passkey, provider,
-    state::Accounts,
+    state::{Accounts, OtherServices},
 };
 
 /// Serves until `shutdown`.
@@ -46,11 +47,13 @@ pub async fn serve(
         notifications: notifications.clone(),
         others: others.clone(),
     };
+    let consents = Consents::new(pool.clone(), &args.notifications);
     let accounts = Accounts {
         sql: pool.clone(),
         keys: SigningKeys::open(&args.shopper_key_file)?,
         verifier: Verifier::open(&args.token_keys_file)?,
         notifications,
+        consents: consents.clone(),
         catalog: catalog_api::CatalogClient::new(&args.catalog),
         brand: catalog_api::CurrentBrand::new(&args.catalog, Some(&args.shop_name)),
         others: others.clone(),
@@ -82,9 +85,15 @@ pub async fn serve(
     );
     jobs.start_beside_primary(
         "erasures",
-        "the data of an erased account is deleted later",
+        "the data of an erased person is deleted later",
         &erasures,
         Erasures::run,
+    );
+    jobs.start(
+        "consents",
+        "the newsletter's list gets the consents of accounts and imports later",
+        &consents,
+        Consents::run,
     );
     storefront_service::serve(
         PortAccess::of_services(),

@@ -5,6 +5,7 @@ mod changes;
 mod customer_import;
 mod customers;
 mod people;
+mod personal_data;
 mod role;
 mod secret;
 mod sellers;
@@ -44,8 +45,10 @@ fn guarded() -> OpenApiRouter<Arc<Accounts>> {
         .routes(routes!(views::list, views::save))
         .routes(routes!(views::remove))
         .routes(routes!(customers::list))
-        .routes(routes!(customers::show, customers::erase))
-        .routes(routes!(customers::export))
+        .routes(routes!(customers::show, personal_data::erase))
+        .routes(routes!(personal_data::export))
+        .routes(routes!(personal_data::export_by_contact))
+        .routes(routes!(personal_data::erase_by_contact))
         .routes(routes!(customers::end_sessions))
         .merge(import)
 }

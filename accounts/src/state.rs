@@ -11,14 +11,21 @@ use storefront_service::{
     ProblemResponse,
     database::{Pool, error_response},
 };
+use storefront_tls::Peers;
 use storefront_token::{Claims, Kind, SigningKeys, Verifier, bearer};
 use storefront_types::{Problem, ProblemType, Region};
 use time::OffsetDateTime;
 use webauthn_rs::Webauthn;
 
-use crate::{
-    config::CodeArgs, delivery::DeliveryCountries, erasure::OtherServices, provider::Provider,
-};
+use crate::{config::CodeArgs, consent::Consents, delivery::DeliveryCountries, provider::Provider};
+
+/// The other services that store data about customers.
+#[derive(Clone)]
+pub(crate) struct OtherServices {
+    pub(crate) orders: Peers,
+    pub(crate) catalogs: Peers,
+    pub(crate) notifications: Peers,
+}
 
 /// Everything that a request uses.
 pub(crate) struct Accounts {
@@ -26,6 +33,7 @@ pub(crate) struct Accounts {
     pub(crate) keys: SigningKeys,
     pub(crate) verifier: Verifier,
     pub(crate) notifications: NotificationsClient,
+    pub(crate) consents: Consents,
     /// Knows which sellers are blocked.
     pub(crate) catalog: CatalogClient,
     pub(crate) brand: CurrentBrand,

@@ -109,6 +109,10 @@ pub mod paths {
         pub const CUSTOMER_EXPORT: &str = "/admin/v1/customers/{id}/export";
         /// `DELETE`.
         pub const CUSTOMER_SESSIONS: &str = "/admin/v1/customers/{id}/sessions";
+        /// `GET` with the query `contact`.
+        pub const PERSONAL_DATA: &str = "/admin/v1/personal-data";
+        /// `POST` with the member `contact`.
+        pub const ERASURES: &str = "/admin/v1/erasures";
     }
     /// `POST` with an old token as `Authorization: Bearer`.
     pub const RENEW: &str = "/internal/v1/sessions/renew";

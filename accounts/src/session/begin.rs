@@ -26,7 +26,7 @@ impl Accounts {
         &self,
         context: &CallContext,
         headers: &HeaderMap,
-        profile: Profile,
+        mut profile: Profile,
         proved: Option<&str>,
     ) -> Answer {
         let device = device::of(headers);
@@ -36,6 +36,9 @@ impl Accounts {
         if session.is_new_device {
             self.warn(context, &profile, device).await;
         }
+        self.consents
+            .refresh(context, std::slice::from_mut(&mut profile))
+            .await;
         let now = OffsetDateTime::now_utc();
         let mut claims = Claims::of_shopper(profile.id, session.id, &session.home, now);
         let sender = self.claims(headers);

@@ -1,4 +1,4 @@
-//! Staff find customers, end their sessions, and delete their data on request.
+//! Staff find customers, and end their sessions.
 
 use std::sync::Arc;
 
@@ -7,24 +7,19 @@ use axum::{
     extract::{Path, State},
     response::IntoResponse,
 };
-use bytes::Bytes;
 use http::StatusCode;
 use serde::Deserialize;
-use serde_json::{Value, json};
-use shopify::history::{self, HistoryRequest, MAX_HISTORY};
+use serde_json::json;
 use storefront_service::{
-    Context, ProblemResponse, Staff, StrictQuery, audit, invalid, invalid_field, page_limit,
-    private,
+    Context, ProblemResponse, StrictQuery, audit, invalid, invalid_field, page_limit, private,
 };
-use storefront_tls::PeerError;
-use storefront_token::Viewer;
 use storefront_types::{Page, Problem, ProblemType, ShopperId};
 use texts::{Email, PhoneNumber, clean};
 use utoipa::IntoParams;
 use uuid::Uuid;
 
 use crate::{
-    erasure, lists, profile, session,
+    lists, profile, session,
     state::{Accounts, Answer, database_error},
 };
 
@@ -48,7 +43,7 @@ pub(crate) struct CustomersQuery {
     id: Vec<ShopperId>,
 }
 
-fn customer_id(id: &str) -> Result<ShopperId, ProblemResponse> {
+pub(super) fn customer_id(id: &str) -> Result<ShopperId, ProblemResponse> {
     id.parse()
         .map_err(|_| invalid_field("id", messages::invalid_id()))
 }
@@ -58,6 +53,7 @@ fn customer_id(id: &str) -> Result<ShopperId, ProblemResponse> {
     responses((status = 200, body = Page<Profile>)))]
 pub(crate) async fn list(
     State(accounts): State<Arc<Accounts>>,
+    Context(context): Context,
     StrictQuery(query): StrictQuery<CustomersQuery>,
 ) -> Answer {
     let limit = page_limit(query.limit)?;
@@ -106,123 +102,33 @@ pub(crate) async fn list(
         }
         Ok(Page { items, next_cursor })
     };
-    Ok(private(
-        StatusCode::OK,
-        &read
-            .await
-            .map_err(|error: sqlx::Error| database_error(&error))?,
-    ))
+    let mut page = read
+        .await
+        .map_err(|error: sqlx::Error| database_error(&error))?;
+    accounts.consents.refresh(&context, &mut page.items).await;
+    Ok(private(StatusCode::OK, &page))
 }
 
 /// Returns a customer with the address book.
 #[utoipa::path(get, path = accounts_api::paths::admin::CUSTOMER, params(("id" = ShopperId, Path)), extensions(("x-permission" = json!("customers"))),
     responses((status = 200, body = Customer), (status = 404, body = Problem)))]
-pub(crate) async fn show(State(accounts): State<Arc<Accounts>>, Path(id): Path<String>) -> Answer {
-    let id = customer_id(&id)?;
-    let found = async { profile::read(&mut *accounts.sql.acquire().await?, id).await };
-    let profile = found
-        .await
-        .map_err(|error| database_error(&error))?
-        .ok_or(ProblemType::NotFound)?;
-    let addresses = lists::read_addresses(&accounts, id).await?;
-    Ok(private(StatusCode::OK, &Customer { profile, addresses }))
-}
-
-/// Reads the part of another service. A file without it would be incomplete, so there is none.
-async fn part(
-    service: &str,
-    answer: impl Future<Output = Result<http::Response<Bytes>, PeerError>>,
-) -> Result<Value, ProblemResponse> {
-    let unavailable = |error: &dyn std::fmt::Display| {
-        tracing::warn!(%error, service, "the data of a customer cannot be exported now");
-        let detail = messages::export_incomplete(service);
-        ProblemResponse::from(Problem::new(ProblemType::Unavailable).detail(detail))
-    };
-    let response = answer.await.map_err(|error| unavailable(&error))?;
-    if !response.status().is_success() {
-        return Err(unavailable(&response.status()));
-    }
-    serde_json::from_slice(response.body()).map_err(|error| unavailable(&error))
-}
-
-/// Leaves in the data of `orders` that the customer has bought keys, but not the keys.
-fn hide_licence_keys(orders: &mut Value) {
-    let keys = orders.get_mut("licence_keys").and_then(Value::as_array_mut);
-    for key in keys.into_iter().flatten() {
-        if let Some(content) = key.get_mut("content") {
-            *content = json!("***");
-        }
-    }
-}
-
-/// Returns everything that the shop stores about a customer. The audit log names the colleague.
-/// Without the permission `gift-cards`, licence keys are `***`.
-#[utoipa::path(get, path = accounts_api::paths::admin::CUSTOMER_EXPORT, params(("id" = ShopperId, Path)), extensions(("x-permission" = json!("erase"))),
-    responses((status = 200, body = Object)))]
-pub(crate) async fn export(
+pub(crate) async fn show(
     State(accounts): State<Arc<Accounts>>,
     Context(context): Context,
-    staff: Staff,
     Path(id): Path<String>,
 ) -> Answer {
     let id = customer_id(&id)?;
-    let read = sqlx::query_as::<_, (Vec<String>, Value)>(
-        "select array(select address from contact where account_id = account.id), jsonb_build_object(
-             'passkeys', (select jsonb_agg(jsonb_build_object('name', name, 'created_at', created_at)) from passkey where account_id = account.id),
-             'providers', (select jsonb_agg(to_jsonb(identity)) from identity where account_id = account.id))
-         from account where id = $1",
-    );
-    let found = read
-        .bind(id.uuid())
-        .fetch_optional(&accounts.sql)
+    let found = async { profile::read(&mut *accounts.sql.acquire().await?, id).await };
+    let mut profile = found
         .await
-        .map_err(|error| database_error(&error))?;
-    let (contacts, sign_in) = found.ok_or(ProblemType::NotFound)?;
-    let account = accounts.export(id, Uuid::nil()).await?;
-    let others = &accounts.others;
-    let path = orders_api::paths::CUSTOMER_DATA.replace("{id}", &id.to_string());
-    let addresses = erasure::addresses(&contacts);
-    let all_imported = HistoryRequest {
-        contacts: contacts.clone(),
-        limit: MAX_HISTORY,
-        cursor: None,
-    };
-    let (mut orders, imported, reviews, messages) = tokio::try_join!(
-        part("orders", others.orders.get(&context, &path)),
-        part(
-            "orders",
-            others
-                .orders
-                .post(&context, history::LOOKUP_PATH, &all_imported)
-        ),
-        part("catalog", others.catalogs.get(&context, &path)),
-        part(
-            "notifications",
-            others.notifications.post(
-                &context,
-                notifications_api::paths::CUSTOMER_DATA,
-                &addresses
-            )
-        ),
-    )?;
-    if !Viewer::Staff(&|permission| staff.has(permission)).may_see_secrets() {
-        hide_licence_keys(&mut orders);
-    }
-    let note = async {
-        let mut sql = accounts.sql.acquire().await?;
-        audit::record_change(
-            &mut sql,
-            ("customer", &id.to_string()),
-            None,
-            Some((1, &json!({"data": "exported"}))),
-        )
-        .await
-    };
-    note.await
-        .map_err(|error: sqlx::Error| database_error(&error))?;
-    let data = json!({"account": account, "contacts": contacts, "sign_in": sign_in, "orders": orders,
-        "imported_orders": imported["items"], "reviews": reviews, "messages": messages});
-    Ok(private(StatusCode::OK, &data))
+        .map_err(|error| database_error(&error))?
+        .ok_or(ProblemType::NotFound)?;
+    accounts
+        .consents
+        .refresh(&context, std::slice::from_mut(&mut profile))
+        .await;
+    let addresses = lists::read_addresses(&accounts, id).await?;
+    Ok(private(StatusCode::OK, &Customer { profile, addresses }))
 }
 
 /// Signs the customer out on all devices.
@@ -246,30 +152,6 @@ pub(crate) async fn end_sessions(
         sql.commit().await
     };
     end.await
-        .map_err(|error: sqlx::Error| database_error(&error))?;
-    Ok(StatusCode::NO_CONTENT.into_response())
-}
-
-/// Deletes the account. The other services delete their data within minutes, and keep what tax law
-/// requires.
-#[utoipa::path(delete, path = accounts_api::paths::admin::CUSTOMER, params(("id" = ShopperId, Path)),
-    extensions(("x-permission" = json!("erase"))), responses((status = 204)))]
-pub(crate) async fn erase(State(accounts): State<Arc<Accounts>>, Path(id): Path<String>) -> Answer {
-    let id = customer_id(&id)?;
-    let erase = async {
-        let mut sql = accounts.sql.begin().await?;
-        profile::erase_account(&mut sql, id).await?;
-        audit::record_change(
-            &mut sql,
-            ("customer", &id.to_string()),
-            Some((1, &json!({}))),
-            None,
-        )
-        .await?;
-        sql.commit().await
-    };
-    erase
-        .await
         .map_err(|error: sqlx::Error| database_error(&error))?;
     Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -3,9 +3,11 @@
 #![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
 
 mod brand;
+mod consent;
 mod customer_import;
 mod nightly;
 mod openapi;
+mod personal_data;
 mod primary;
 mod profile;
 mod query_errors;

@@ -20,7 +20,9 @@ pub(crate) struct Running {
     pub(crate) eu: Client,
     pub(crate) us: Client,
     database_url: String,
+    notifications_database_url: String,
     mailbox: Client,
+    pub(crate) notifications: Client,
     pub(crate) keys: TestKeys,
     _redis: TestRedis,
     /// The instances.
@@ -127,14 +129,16 @@ impl Running {
             eu: Client::new(eu.http),
             us: Client::new(us.http),
             database_url,
+            notifications_database_url: url,
             mailbox: Client::new(mailbox),
+            notifications: Client::new(notifications),
             keys,
             _redis: redis,
             _accounts: [eu, us],
             stop,
             folder,
         };
-        let notifications = Client::new(notifications);
+        let notifications = &running.notifications;
         let probe = json!({"to": {"email": "probe@example.org"}, "code": "0000", "language": "en", "minutes": 1});
         until("notifications", async || {
             let sent = notifications.post("/v1/codes", &probe).try_send().await;
@@ -164,6 +168,12 @@ impl Running {
 
     pub(crate) async fn sql(&self) -> PgConnection {
         PgConnection::connect(&self.database_url).await.unwrap()
+    }
+
+    pub(crate) async fn sql_of_notifications(&self) -> PgConnection {
+        PgConnection::connect(&self.notifications_database_url)
+            .await
+            .unwrap()
     }
 
     /// What other services read in a token.
