@@ -2,7 +2,7 @@
 (() => {
   const form = document.querySelector("[data-prices]");
   const PARTS = ["delivery", "payment", "sum", "total-now", "total-above", "order-above"];
-  const KEPT = ["contact", "name", "line1", "line2", "postal_code", "city", "region", "region_of", "country", "shipping_method", "way_to_pay", "save_address"];
+  const KEPT = ["contact", "name", "line1", "line2", "postal_code", "city", "region", "region_of", "country", "shipping_method", "way_to_pay", "save_address", "wants_news"];
   // The price follows the postcode after this pause, while the focus is still in the field.
   const PAUSE_MS = 400;
   const isSellerMethod = (name) => name.startsWith("method.");

@@ -69,6 +69,10 @@ pub(crate) fn personal() -> Router<Shop> {
         .route("/reviews/{id}/helpful", post(review_pages::helpful))
         .route("/reviews/{id}/report", post(review_pages::report))
         .route("/wish-list", get(wish_list::show).post(wish_list::change))
+        .route(
+            "/account/newsletter",
+            back_to("/account").post(account_pages::set_consent),
+        )
         .route("/account/data", get(account_pages::export))
         .route("/account/delete", post(account_pages::erase))
 }

@@ -40,6 +40,8 @@ struct SavedFields<'a> {
     way_to_pay: &'a str,
     #[serde(skip_serializing_if = "str::is_empty")]
     save_address: &'a str,
+    #[serde(skip_serializing_if = "str::is_empty")]
+    wants_news: &'a str,
 }
 
 /// What the shopper typed earlier.
@@ -76,6 +78,7 @@ pub(crate) fn keep(mut response: Response, headers: &HeaderMap, form: &CheckoutF
         seller_methods: &form.seller_methods,
         way_to_pay: &form.way_to_pay,
         save_address: &form.save_address,
+        wants_news: &form.wants_news,
     };
     if let Some(value) = cookies::encode(&typed) {
         set(&mut response, &value, MAX_AGE);

@@ -82,6 +82,9 @@ pub(crate) struct CheckoutForm {
     /// Not empty if the account should keep the address after the purchase.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) save_address: String,
+    /// Not empty if the shopper asks for the newsletter.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub(crate) wants_news: String,
     /// The code of a discount or a gift card. It is worth money, so no cookie keeps it.
     #[serde(skip_serializing)]
     pub(crate) code: String,

@@ -35,6 +35,11 @@ pub(super) struct NameForm {
     name: String,
 }
 
+#[derive(Debug, Deserialize)]
+pub(super) struct ConsentForm {
+    wants_news: bool,
+}
+
 #[derive(Debug, Default, Deserialize)]
 pub(super) struct EraseForm {
     #[serde(default)]
@@ -175,18 +180,36 @@ pub(super) async fn rename(
         name: Some(name.trim().to_owned()),
         ..ProfileChange::default()
     };
+    change_profile(&shop, &context, &headers, &change).await
+}
+
+/// Subscribes to the newsletter, or unsubscribes.
+pub(super) async fn set_consent(
+    State(shop): State<Shop>,
+    Context(context): Context,
+    request: Request,
+) -> Response {
+    let (headers, ConsentForm { wants_news }) = match forms::read(request).await {
+        Ok(read) => read,
+        Err(problem) => return html::problem(&shop, &problem),
+    };
+    let change = ProfileChange {
+        wants_news: Some(wants_news),
+        ..ProfileChange::default()
+    };
+    change_profile(&shop, &context, &headers, &change).await
+}
+
+async fn change_profile(
+    shop: &Shop,
+    context: &CallContext,
+    headers: &HeaderMap,
+    change: &ProfileChange,
+) -> Response {
     prefetch::after_next_call(page_calls::of("/account"));
-    match send(
-        &shop,
-        &context,
-        &headers,
-        (Method::PATCH, paths::ME),
-        &change,
-    )
-    .await
-    {
+    match send(shop, context, headers, (Method::PATCH, paths::ME), change).await {
         Ok(()) => html::see_other("/account"),
-        Err(problem) => refused(&shop, &problem),
+        Err(problem) => refused(shop, &problem),
     }
 }
 

@@ -19,7 +19,7 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{context, value::Serde};
 use orders_api::{
     Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NextAction, Order, PartGoods,
-    QuoteResponse, RESPOND_ASYNC, paths,
+    QuoteResponse, RESPOND_ASYNC, WANTS_NEWS_HEADER, paths,
 };
 use serde::de::DeserializeOwned;
 use storefront_edge_gateway::{
@@ -553,6 +553,9 @@ async fn buy(
 ) -> Response {
     let mut asked = json_headers(headers);
     asked.insert("prefer", HeaderValue::from_static(RESPOND_ASYNC));
+    if !form.wants_news.is_empty() {
+        asked.insert(WANTS_NEWS_HEADER, HeaderValue::from_static("true"));
+    }
     site::name_language(&shop.pages.site, &mut asked);
     if let Ok(ticket) = HeaderValue::from_str(&form.ticket) {
         asked.insert(WAITING_TICKET, ticket);
