@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
-use notifications_api::Subscriber;
+use notifications_api::SubscriberWithSource;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use storefront_service::Context;
 use storefront_types::{Page, Problem, ProblemType};
@@ -25,14 +25,22 @@ use crate::{
 /// A file has at most this many pages of 1,000 addresses. It then has 60 MB.
 const MAX_PAGES: usize = 200;
 
-const COLUMNS: [&str; 4] = ["Email", "Language", "Confirmed (UTC)", "Unsubscribe"];
+const COLUMNS: [&str; 5] = [
+    "Email",
+    "Language",
+    "Confirmed (UTC)",
+    "Unsubscribe",
+    "Source",
+];
 
-fn row(subscriber: &Subscriber) -> [String; 4] {
+fn row(listed: &SubscriberWithSource) -> [String; 5] {
+    let subscriber = &listed.subscriber;
     [
         spreadsheet::text(&subscriber.address),
         spreadsheet::text(&subscriber.language),
         spreadsheet::moment(subscriber.confirmed_at.to_offset(UtcOffset::UTC)),
         spreadsheet::text(subscriber.unsubscribe.as_deref().unwrap_or_default()),
+        listed.source.as_str().to_owned(),
     ]
 }
 
@@ -64,11 +72,11 @@ pub(crate) async fn subscribers(
                 &serde_json::to_value(problem).unwrap_or_default(),
             );
         }
-        let page: Page<Subscriber> = match reader.read(&format!("newsletter?cursor={cursor}")).await
-        {
-            Ok(page) => page,
-            Err(problem) => return problem.into_response(),
-        };
+        let page: Page<SubscriberWithSource> =
+            match reader.read(&format!("newsletter?cursor={cursor}")).await {
+                Ok(page) => page,
+                Err(problem) => return problem.into_response(),
+            };
         for subscriber in &page.items {
             written = written.and_then(|()| sheet.write_record(row(subscriber)));
         }
@@ -90,7 +98,7 @@ mod tests {
     fn an_address_is_never_a_formula() {
         let subscriber = json!({"address": "=1+1@example.org", "language": "de", "confirmed_at": "2026-12-22T21:11:29+01:00"});
         let subscriber = serde_json::from_value(subscriber).unwrap();
-        let expected = ["'=1+1@example.org", "de", "2026-12-22 20:11:29", ""];
+        let expected = ["'=1+1@example.org", "de", "2026-12-22 20:11:29", "", "form"];
         assert_eq!(row(&subscriber), expected);
     }
 }

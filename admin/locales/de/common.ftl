@@ -30,6 +30,7 @@ done-deleted = Gelöscht
 done-retried = Die Zahlung wird erneut versucht
 done-sent = Gesendet
 done-signed-out = Auf allen Geräten abgemeldet
+done-data-erased = Die personenbezogenen Daten werden gelöscht
 done-erased = Das Konto ist gelöscht
 
 ## base.html

@@ -1,6 +1,30 @@
 ## The newsletter
 
 customer-agreed = zugestimmt
+customer-subscribers = Abonnenten
+customer-download-list = Liste herunterladen
+customer-source = Herkunft
+customer-source-form = Anmeldeformular
+customer-source-checkout = Kasse
+customer-source-account = Konto
+customer-source-import = Import
+customer-source-legacy = Früherer Kundeneintrag
+customer-unsubscribe = Abmelden …
+customer-no-subscribers = Wer Neuigkeiten und Angeboten zustimmt, erscheint hier.
+customer-no-such-subscriber = Kein Abonnent hat diese Adresse.
+
+## personal_data.html
+
+customer-personal-data = Personenbezogene Daten
+customer-export = Exportieren
+customer-erase = Löschen …
+customer-erase-data = Personenbezogene Daten löschen
+customer-number-may-be-unverified = Wurde diese Nummer importiert und nie bestätigt, umfasst sie das Konto nicht. Um das Konto einzuschließen, verwenden Sie seine E-Mail-Adresse.
+customer-none-found = Nichts gefunden
+customer-enter-contact = Geben Sie eine E-Mail-Adresse oder eine Telefonnummer mit Ländervorwahl ein, um die Daten dieser Person zu exportieren oder zu löschen, mit oder ohne Konto.
+customer-needs-erase = Ihre Rolle darf personenbezogene Daten weder exportieren noch löschen.
+customer-what-is-erased = Konto, Bewertungen, Nachrichten, das Newsletter-Abonnement sowie Kontakte und Notizen der Bestellungen werden innerhalb von Minuten gelöscht. Offene Bestellungen behalten ihren Kontakt bis zum Abschluss. Rechnungen und Lieferadressen bleiben, wie es das Steuerrecht verlangt. Das lässt sich nicht rückgängig machen.
+customer-erasure-was-requested = Die Person mit { $contact } hat dies verlangt.
 
 ## customer.html
 

@@ -30,6 +30,7 @@ done-deleted = Deleted
 done-retried = Retrying payment
 done-sent = Sent
 done-signed-out = Signed out on all devices
+done-data-erased = The personal data is being erased
 done-erased = Account deleted
 
 ## base.html

@@ -1,6 +1,30 @@
 ## The newsletter
 
 customer-agreed = subscribed
+customer-subscribers = Subscribers
+customer-download-list = Download list
+customer-source = Source
+customer-source-form = Signup form
+customer-source-checkout = Checkout
+customer-source-account = Account
+customer-source-import = Import
+customer-source-legacy = Earlier customer record
+customer-unsubscribe = Unsubscribe…
+customer-no-subscribers = People who agree to get news and offers appear here.
+customer-no-such-subscriber = No subscriber has this address.
+
+## personal_data.html
+
+customer-personal-data = Personal data
+customer-export = Export
+customer-erase = Erase…
+customer-erase-data = Erase personal data
+customer-number-may-be-unverified = If this number was imported and never verified, it does not cover the account. To include the account, use its email address.
+customer-none-found = None found
+customer-enter-contact = Enter an email address, or a phone number with its country code, to export or erase the data of its owner, with or without an account.
+customer-needs-erase = Your role cannot export or erase personal data.
+customer-what-is-erased = The account, reviews, messages, the newsletter subscription, and the contacts and notes of orders are deleted within minutes. Open orders keep their contact until they are closed. Invoices and shipping addresses stay, as tax law requires. You cannot undo this.
+customer-erasure-was-requested = The owner of { $contact } asked for this.
 
 ## customer.html
 

@@ -320,6 +320,21 @@ pub(crate) const ALL: &[Page] = &[
         Some("customers?{query}"),
         &[("buyers", "buyers?q={q}")],
     ),
+    page(
+        "/customers/data",
+        "personal_data.html",
+        None,
+        &[
+            ("accounts", "customers?q={q}&limit=1"),
+            ("buyers", "buyers?q={q}"),
+        ],
+    ),
+    page(
+        "/customers/subscribers",
+        "subscribers.html",
+        Some("newsletter?limit=100&{query}"),
+        &[],
+    ),
     page(GUESTS, "guests.html", Some("buyers?{query}"), &[]),
     page(SHOPIFY, "shopify.html", None, &[]),
     page(CUSTOMER, "customer.html", Some("customers/{id}"), &[STAFF]),

@@ -16,6 +16,7 @@ async fn open_all(shop: &Shop, example: Example) {
         "/search?q=a",
         "/stock?q=a",
         "/categories?edit=7",
+        "/customers/data?q=a",
         "/orders?select=all",
         "/orders/packing-slips?items=1&items=2",
         "/orders/tracking?items=1",

@@ -29,3 +29,33 @@ async fn guests_are_beside_the_customers_with_an_account() {
         assert!(!guests.contains("ada@example.org"), "{guests}");
     }
 }
+
+#[tokio::test]
+async fn only_staff_who_may_erase_get_the_buttons_beside_a_guest() {
+    let buyer = json!({"shopper_id": "2", "contact": {"phone_number": "+4930123456"}, "name": "Bo", "order_id": "5"});
+    let shop = Shop::start(&[
+        ("GET buyers", 200, json!({"items": [buyer]})),
+        ("GET customers", 200, json!({"items": []})),
+    ])
+    .await;
+    let page = shop.open("/customers/guests").await;
+    page.has("href=\"/admin/v1/personal-data?contact=%2B4930123456\"");
+    page.has("href=\"/customers/data?q=%2B4930123456\"");
+    shop.submit("/customers/data?q=%2B4930123456", "/do/erasures", &[])
+        .await;
+    assert_eq!(
+        shop.got("POST erasures"),
+        Some(json!({"contact": "+4930123456"}))
+    );
+
+    let token = json!({"permissions": ["customers"]});
+    let shop = Shop::start(&[
+        ("POST token", 200, token),
+        ("GET buyers", 200, json!({"items": [buyer]})),
+        ("GET customers", 200, json!({"items": []})),
+    ])
+    .await;
+    let page = shop.open("/customers/guests").await;
+    page.has("+4930123456");
+    assert!(!page.text.contains("personal-data"), "{page}");
+}

@@ -46,17 +46,19 @@ async fn staff_move_add_and_remove_blocks() {
 #[tokio::test]
 async fn the_merchant_gets_the_addresses_for_the_newsletter() {
     let subscriber = json!({"address": "ada@example.org", "language": "en", "confirmed_at": "2026-12-22T21:11:29Z",
-        "unsubscribe": "https://shop.example/notifications/stop?token=1"});
+        "unsubscribe": "https://shop.example/notifications/stop?token=1", "source": "import"});
     let list = json!({"items": [subscriber], "next_cursor": null});
     let shop = Shop::start(&[("GET newsletter", 200, list)]).await;
     let file = shop.open("/newsletter.csv").await.text;
     let mut lines = file.trim_start_matches('\u{feff}').lines();
     assert_eq!(
         lines.next(),
-        Some("Email,Language,Confirmed (UTC),Unsubscribe")
+        Some("Email,Language,Confirmed (UTC),Unsubscribe,Source")
     );
-    let row =
-        "ada@example.org,en,2026-12-22 21:11:29,https://shop.example/notifications/stop?token=1";
+    let row = "ada@example.org,en,2026-12-22 21:11:29,https://shop.example/notifications/stop?token=1,import";
     assert_eq!(lines.next(), Some(row));
     assert_eq!(lines.next(), None);
+    let page = shop.open("/customers/subscribers").await;
+    page.has("ada@example.org");
+    page.has("<td>Import</td>");
 }

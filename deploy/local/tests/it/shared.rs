@@ -11,6 +11,7 @@ mod images;
 mod late_and_unshipped;
 mod made_to_order;
 mod messages;
+mod personal_data;
 mod prices;
 mod respond_async;
 mod reviews;
