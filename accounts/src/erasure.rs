@@ -213,7 +213,7 @@ impl Erasures {
             Ok(true) => "delete from erasure where account_id = $1 and service = $2 and requested_at = $3",
             // Open orders need their contact until they are closed.
             Ok(false) => {
-                "update erasure set due_at = now() + interval '1 day', next_at = greatest(next_at, now() + interval '1 day')
+                "update erasure set due_at = now() + interval '1 hour', next_at = greatest(next_at, now() + interval '1 hour')
                  where account_id = $1 and service = $2 and requested_at = $3"
             }
             Err(error) => anyhow::bail!(error),
