@@ -1,26 +1,18 @@
-//! Detects malformed rows, none of whose cells can be trusted. Pure.
+//! Names the column of a damaged row, and the reason. Pure.
 
 use catalog_api::messages;
 use storefront_types::Message;
+use tables::damage::{self, CellDamage, RowDamage};
 
 use crate::{header::Cells, row::Damage};
-
-/// Lines of a text that can look like rows by chance.
-const MIN_LINES: usize = 2;
-
-/// What spreadsheets show for a formula that fails, in their languages.
-const ERRORS: &str = "#N/A #NV #N/D #N/B #Н/Д #REF! #BEZUG! #¡REF! #RIF! #VERW! #ССЫЛКА! #VALUE! #WERT! #VALEUR! #¡VALOR! #VALOR! \
-    #VALORE! #WAARDE! #ЗНАЧ! #NAME? #NOM? #¿NOMBRE? #NOME? #NAAM? #ИМЯ? #DIV/0! #¡DIV/0! #NUM! #ZAHL! #NULL! #ERROR!";
 
 /// The position of a cell, and what is wrong with it.
 type Found = Option<(usize, Message)>;
 
 /// `separator`: what stands between the cells, if the file is a text.
 pub(crate) fn find(cells: &Cells<'_>, separator: Option<char>) -> Option<Damage> {
-    let (at, reason) = other_encoding(cells)
-        .or_else(|| other_rows(cells, separator?))
-        .or_else(|| more_cells(cells, separator?))
-        .or_else(|| failed_formula(cells))?;
+    let malformed = separator.and_then(|separator| of_row(cells, separator));
+    let (at, reason) = malformed.or_else(|| of_cell(cells))?;
     let columns = cells.header.columns();
     Some(Damage {
         column: columns.get(at).or(columns.last())?.to_string(),
@@ -28,49 +20,26 @@ pub(crate) fn find(cells: &Cells<'_>, separator: Option<char>) -> Option<Damage>
     })
 }
 
-fn other_encoding(cells: &Cells<'_>) -> Found {
-    let is_damaged = |cell: &str| cells.row.is_damaged && cell.contains('\u{fffd}');
-    let at = cells.row.cells.iter().position(is_damaged)?;
-    let reason = messages::mixed_encodings();
-    Some((at, reason))
-}
-
-/// A cell contains parts of other rows if a quotation mark is missing.
-fn other_rows(cells: &Cells<'_>, separator: char) -> Found {
-    // A swallowed row brings all its separators.
-    let whole = (cells.header.columns().len() - 1).max(2);
-    let is_row = |line: &str| line.matches(separator).count() >= whole;
-    let has_rows = |(at, cell): &(usize, &str)| {
-        let lines: Vec<&str> = cell.lines().skip(1).collect();
-        match cells.header.has_paragraphs(*at) {
-            // Only the last row can be incomplete.
-            true => {
-                lines.len() > MIN_LINES && lines[..lines.len() - 1].iter().all(|line| is_row(line))
-            }
-            false => lines.iter().any(|line| is_row(line)),
-        }
-    };
-    let all = cells.row.cells.iter().enumerate();
-    let (at, _) = all.filter(|(_, cell)| cell.contains('\n')).find(has_rows)?;
-    let reason = messages::unclosed_quote(cells.row.number);
-    Some((at, reason))
-}
-
-/// `19,95` without quotation marks is two cells, and moves the following ones to other columns.
-fn more_cells(cells: &Cells<'_>, separator: char) -> Found {
+fn of_row(cells: &Cells<'_>, separator: char) -> Found {
     let columns = cells.header.columns().len();
-    let mut more = cells.row.cells.iter().skip(columns);
-    more.any(|cell| !cell.trim().is_empty())
-        .then(|| (columns, messages::too_many_cells(columns, separator)))
+    let has_paragraphs = |at| cells.header.has_paragraphs(at);
+    let found = damage::of_row(cells.row, columns, separator, has_paragraphs)?;
+    Some(match found {
+        RowDamage::OtherRows(at) => (at, messages::unclosed_quote(cells.row.number)),
+        RowDamage::MoreCells => (columns, messages::too_many_cells(columns, separator)),
+    })
 }
 
-fn failed_formula(cells: &Cells<'_>) -> Found {
-    let is_error = |(at, cell): &(usize, &str)| {
-        cell.starts_with('#')
-            && ERRORS.split(' ').any(|error| error == *cell)
-            && cells.header.reads(*at)
-    };
-    let (at, error) = cells.row.cells.iter().enumerate().find(is_error)?;
-    let reason = messages::failed_formula(error);
-    Some((at, reason))
+fn of_cell(cells: &Cells<'_>) -> Found {
+    let mut all = cells.row.cells.iter().enumerate();
+    all.find_map(|(at, cell)| match damage::of_cell(cell)? {
+        CellDamage::OtherEncoding => cells
+            .row
+            .is_damaged
+            .then(|| (at, messages::mixed_encodings())),
+        CellDamage::FailedFormula => cells
+            .header
+            .reads(at)
+            .then(|| (at, messages::failed_formula(cell))),
+    })
 }

@@ -7,7 +7,7 @@ use std::{
 };
 
 use catalog_products::rules::shorten;
-use tables::StringRecord;
+use tables::{StringRecord, cell::written};
 use texts::{clean, currency};
 use time::Date;
 use unicode_normalization::UnicodeNormalization;
@@ -22,15 +22,6 @@ const PARAGRAPHS: [&str; 3] = ["description", "short description", "summary"];
 
 /// Words in the names of columns with numbers.
 const NUMBERS: [&str; 3] = ["price", "weight", "quantity"];
-
-/// What databases and programs write into a cell without a value.
-const NOTHING: [&str; 3] = ["NULL", "\\N", "NaN"];
-
-/// The text of a cell, or none.
-fn written(cell: Option<&str>) -> &str {
-    let text = cell.unwrap_or_default().trim();
-    if NOTHING.contains(&text) { "" } else { text }
-}
 
 /// Returns the text behind the apostrophe that keeps a spreadsheet from taking it for a formula.
 fn escaped(cell: &str) -> Option<&str> {

@@ -4,50 +4,13 @@
 use std::borrow::Cow;
 
 use catalog_products::record::{ProductRecord, VariantRecord};
+use tables::cell::{date, stored_date};
 use texts::code;
 
 use crate::listing::{Change, ListedVariant, Listing};
 
-/// Short names of the months in spreadsheets, in languages with Latin letters.
-const MONTHS: [&str; 12] = [
-    "jan janv ene gen sty led",
-    "feb febr févr fev fév lut úno",
-    "mar mär mrz mrt mars bře",
-    "apr avr abr kwi dub",
-    "may mai mag mei maj kvě",
-    "jun juin giu cze čvn",
-    "jul juil lug lip čvc",
-    "aug août ago sie srp",
-    "sep sept wrz zář",
-    "oct okt ott out paź říj",
-    "nov lis",
-    "dec dez déc dic gru pro",
-];
-
 /// Digits of a UPC, which is an EAN without its first zero.
 const UPC: usize = 12;
-
-/// The two numbers of `02. Jan` or `2-Jan`, which a spreadsheet made of `1-2` or `2/1`.
-fn date(text: &str) -> Option<[u32; 2]> {
-    let text = text.to_lowercase();
-    let (day, rest) = text.split_at(text.find(|c: char| !c.is_ascii_digit())?);
-    let name = rest.strip_prefix(['-', '.'])?.trim_start();
-    let name = name.trim_end_matches('.');
-    let is_it = |names: &&str| names.split(' ').any(|known| known == name);
-    let month = (1..).zip(&MONTHS).find(|(_, names)| is_it(names))?.0;
-    let day = day.parse().ok().filter(|day| (1..=31).contains(day))?;
-    Some([day, month])
-}
-
-/// The day and month of `2026-02-01`, as workbooks store dates.
-fn stored_date(text: &str) -> Option<[u32; 2]> {
-    let parts: Vec<&str> = text.split('-').collect();
-    let [year, month, day] = parts[..] else {
-        return None;
-    };
-    let is_date = year.len() == 4 && month.len() == 2 && day.len() == 2;
-    is_date.then_some([day.parse().ok()?, month.parse().ok()?])
-}
 
 /// Returns whether a text looks like a size that a spreadsheet took for a date.
 pub(crate) fn is_date(text: &str) -> bool {

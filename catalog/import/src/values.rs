@@ -4,91 +4,12 @@ use catalog_api::{ProductState, Supply, messages};
 use catalog_products::rules::{MAX_BACKORDER_DAYS, MAX_WEIGHT_G};
 use percent_encoding::percent_decode_str;
 use storefront_types::{Currency, Message, Money};
+pub(crate) use tables::cell::flag;
 use texts::{
     clean, code, currency, number,
     number::{NumberError, Separators},
 };
 use url::Url;
-
-/// How spreadsheets of all languages write `true`.
-const TRUE: [&str; 30] = [
-    "true",
-    "yes",
-    "y",
-    "1",
-    "x",
-    "on",
-    "wahr",
-    "ja",
-    "vrai",
-    "oui",
-    "verdadero",
-    "sí",
-    "si",
-    "vero",
-    "sì",
-    "verdadeiro",
-    "sim",
-    "waar",
-    "prawda",
-    "tak",
-    "pravda",
-    "sant",
-    "sand",
-    "sann",
-    "tosi",
-    "igaz",
-    "adevărat",
-    "doğru",
-    "истина",
-    "да",
-];
-
-/// How spreadsheets of all languages write `false`.
-const FALSE: [&str; 28] = [
-    "false",
-    "no",
-    "n",
-    "0",
-    "off",
-    "falsch",
-    "nein",
-    "faux",
-    "non",
-    "falso",
-    "não",
-    "onwaar",
-    "nee",
-    "fałsz",
-    "nie",
-    "nepravda",
-    "falskt",
-    "falsk",
-    "usann",
-    "epätosi",
-    "hamis",
-    "fals",
-    "yanlış",
-    "ложь",
-    "нет",
-    "хибність",
-    "nej",
-    "nei",
-];
-
-/// `None` if the text is neither true nor false. A wrong guess would sell a draft or hide the whole
-/// shop.
-pub(crate) fn flag(text: &str) -> Option<bool> {
-    // Programs also write numbers of this kind as `1.0` or `1E+00`.
-    let text = match text.replace(',', ".").parse::<f64>() {
-        Ok(number) => number.to_string(),
-        Err(_) => text.trim_end_matches('.').to_lowercase(),
-    };
-    if TRUE.contains(&text.as_str()) {
-        return Some(true);
-    }
-    FALSE.contains(&text.as_str()).then_some(false)
-}
 
 /// Reads `on_order 100`: the kind of goods, and how many of them the shop may sell on backorder.
 pub(crate) fn supply(text: &str) -> Result<(Supply, Option<u32>), Message> {

@@ -2,6 +2,8 @@
 //! feeds of products.
 //! Each row keeps the number that a spreadsheet shows. No table is in memory as a whole.
 
+pub mod cell;
+pub mod damage;
 mod decode;
 mod feed;
 mod garbled;
