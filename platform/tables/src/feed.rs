@@ -16,7 +16,7 @@ use crate::{
     Row, TableError,
     decode::{self, Decoded},
     rows::wrong,
-    text::Bounded,
+    text::{Bounded, MAX_ROW_BYTES},
 };
 
 /// Each item gets a cell for every name in the file. Google defines about a hundred.
@@ -69,7 +69,8 @@ impl<R: Read + Seek> Items<R> {
 impl<R: Read> Items<R> {
     fn new(input: R, encoding: &'static encoding_rs::Encoding) -> Self {
         let read = Arc::new(AtomicUsize::new(0));
-        let text = Bounded::new(Decoded::new(input, encoding), Arc::clone(&read));
+        let text = Decoded::new(input, encoding);
+        let text = Bounded::new(text, Arc::clone(&read), MAX_ROW_BYTES);
         let mut reader = Reader::from_reader(BufReader::new(text));
         // Feeds that scripts write have `Tea & Coffee`.
         reader.config_mut().allow_dangling_amp = true;

@@ -57,6 +57,25 @@ impl TableError {
     }
 }
 
+/// What a file can make its reader keep in memory.
+#[derive(Clone, Copy, Debug)]
+pub struct Limits {
+    /// A row of a text. One that has only separators needs up to 16 times as much.
+    pub row_bytes: usize,
+    /// The shared strings of a workbook, and likewise its styles.
+    pub workbook_bytes: usize,
+}
+
+impl Default for Limits {
+    /// Only the limits that every file has.
+    fn default() -> Self {
+        Self {
+            row_bytes: text::MAX_ROW_BYTES,
+            workbook_bytes: usize::MAX,
+        }
+    }
+}
+
 /// A row below the header.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Row {
@@ -95,11 +114,21 @@ impl<R: Read + Seek> Table<R> {
     /// Finds the header: the row for which `known_names` returns the highest number. Without any,
     /// it is the first row with the most cells.
     pub fn open(
-        mut input: R,
+        input: R,
         known_names: impl Fn(&StringRecord) -> usize,
     ) -> Result<Self, TableError> {
+        Self::open_within(input, known_names, Limits::default())
+    }
+
+    /// Like [`Self::open`], for a process with little memory.
+    pub fn open_within(
+        mut input: R,
+        known_names: impl Fn(&StringRecord) -> usize,
+        limits: Limits,
+    ) -> Result<Self, TableError> {
         if is_workbook(&mut input)? {
-            return Self::of_workbook(workbook::read(input, &known_names)?, known_names);
+            let rows = workbook::read(input, &known_names, limits.workbook_bytes)?;
+            return Self::of_workbook(rows, known_names);
         }
         if is_feed(&mut input)? {
             let (items, header) = feed::Items::open(input)?;
@@ -109,7 +138,7 @@ impl<R: Read + Seek> Table<R> {
             let reason = format!("this is {kind} and no table; save the table as CSV or xlsx");
             return Err(TableError::Workbook(reason));
         }
-        let (mut rows, separator) = text::Rows::open(input, &known_names)?;
+        let (mut rows, separator) = text::Rows::open(input, &known_names, limits.row_bytes)?;
         let header = rows.next()?.ok_or(TableError::Empty)?.cells;
         Self::new(header, Some(separator), Rows::Text(rows))
     }

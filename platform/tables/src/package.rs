@@ -27,6 +27,9 @@ const CELLS: [&str; 4] = ["si", "c", "table-cell", "definedName"];
 /// Empty shared strings need memory too. No workbook within the size limit has more cells.
 const MAX_SHARED_STRINGS: usize = 5_000_000;
 
+/// Estimated memory of a shared string without its text.
+const SHARED_STRING_BYTES: usize = 56;
+
 /// Elements that calamine keeps in memory. Each can hold a copy of another tag, such as a font.
 const RECORDS: [&str; 8] = [
     "xf",
@@ -50,7 +53,8 @@ pub(crate) enum Format {
     Ods,
 }
 
-pub(crate) fn check(input: impl Read + Seek) -> Result<Format, TableError> {
+/// `max_memory`: the bytes that a parser may keep of one part.
+pub(crate) fn check(input: impl Read + Seek, max_memory: usize) -> Result<Format, TableError> {
     let no_workbook = || wrong(messages::not_a_workbook());
     let mut archive = ZipArchive::new(BufReader::new(input)).map_err(|_| no_workbook())?;
     if archive.len() > MAX_PARTS {
@@ -73,7 +77,7 @@ pub(crate) fn check(input: impl Read + Seek) -> Result<Format, TableError> {
     for at in 0..archive.len() {
         let mut part = archive.by_index(at).map_err(wrong)?.take(room);
         // A sheet can have any file name, so every part is read for as long as it is XML.
-        check_xml(BufReader::new(&mut part))?;
+        check_xml(BufReader::new(&mut part), max_memory)?;
         io::copy(&mut part, &mut io::sink())?;
         room = part.limit();
         if room == 0 {
@@ -83,7 +87,7 @@ pub(crate) fn check(input: impl Read + Seek) -> Result<Format, TableError> {
     Ok(format)
 }
 
-fn check_xml(part: impl BufRead) -> Result<(), TableError> {
+fn check_xml(part: impl BufRead, max_memory: usize) -> Result<(), TableError> {
     let mut reader = Reader::from_reader(part.take(0));
     reader.config_mut().expand_empty_elements = true;
     let mut buffer = Vec::new();
@@ -117,6 +121,12 @@ fn check_xml(part: impl BufRead) -> Result<(), TableError> {
             Ok(Event::Eof) | Err(_) => return Ok(()),
             Ok(_) => {}
         }
+        if counts.shared_strings > 0 {
+            counts.shared_bytes += buffer.len();
+        }
+        if counts.memory() > max_memory {
+            return Err(too_large());
+        }
     }
 }
 
@@ -127,12 +137,22 @@ struct Counts {
     /// The depth of the open cell.
     cell_depth: Option<usize>,
     shared_strings: usize,
+    shared_bytes: usize,
     sheets: usize,
     records: usize,
     longest_tag: usize,
 }
 
 impl Counts {
+    fn record_bytes(&self) -> usize {
+        self.records.saturating_mul(RECORD_BYTES + self.longest_tag)
+    }
+
+    fn memory(&self) -> usize {
+        let strings = self.shared_strings * SHARED_STRING_BYTES + self.shared_bytes;
+        strings.saturating_add(self.record_bytes())
+    }
+
     fn start(&mut self, name: &str, tag_bytes: usize) -> Result<(), TableError> {
         self.depth += 1;
         if self.depth > MAX_DEPTH {
@@ -146,10 +166,9 @@ impl Counts {
         self.shared_strings += usize::from(name == "si");
         self.sheets += usize::from(name == "sheet");
         self.longest_tag = self.longest_tag.max(tag_bytes);
-        let record_bytes = self.records.saturating_mul(RECORD_BYTES + self.longest_tag);
         if self.shared_strings > MAX_SHARED_STRINGS
             || self.sheets > MAX_PARTS
-            || record_bytes as u64 > MAX_UNPACKED_BYTES
+            || self.record_bytes() as u64 > MAX_UNPACKED_BYTES
             || is_record && tag_bytes > MAX_RECORD_TAG_BYTES
         {
             return Err(too_large());
@@ -171,7 +190,7 @@ mod tests {
     fn a_large_bitmap_is_no_long_cell() {
         for start in ["BM", "\0<\0", "\0<\0>"] {
             let white = io::repeat(0xff).take(MAX_ROW_BYTES as u64 + 1);
-            check_xml(BufReader::new(start.as_bytes().chain(white))).unwrap();
+            check_xml(BufReader::new(start.as_bytes().chain(white)), usize::MAX).unwrap();
         }
     }
 }

@@ -29,16 +29,17 @@ pub(crate) const SAMPLE: usize = 256 * 1024;
 
 const SEPARATORS: [u8; 4] = *b",;\t|";
 
-/// Fails when one row has read more than [`MAX_ROW_BYTES`].
+/// Fails when one row has read more than `limit` bytes.
 pub(crate) struct Bounded<R> {
     text: Decoded<R>,
     read: Arc<AtomicUsize>,
+    limit: usize,
 }
 
 impl<R> Bounded<R> {
     /// `read` counts the bytes. Set it to 0 before each row.
-    pub(crate) fn new(text: Decoded<R>, read: Arc<AtomicUsize>) -> Self {
-        Self { text, read }
+    pub(crate) fn new(text: Decoded<R>, read: Arc<AtomicUsize>, limit: usize) -> Self {
+        Self { text, read, limit }
     }
 }
 
@@ -46,7 +47,7 @@ impl<R: Read> Read for Bounded<R> {
     fn read(&mut self, buffer: &mut [u8]) -> std::io::Result<usize> {
         let length = self.text.read(buffer)?;
         let read = self.read.fetch_add(length, Ordering::Relaxed) + length;
-        if read > MAX_ROW_BYTES + buffer.len() {
+        if read > self.limit + buffer.len() {
             return Err(std::io::ErrorKind::FileTooLarge.into());
         }
         Ok(length)
@@ -160,6 +161,7 @@ impl<R: Read + Seek> Rows<R> {
     pub(crate) fn open(
         mut input: R,
         known_names: &impl Fn(&StringRecord) -> usize,
+        row_bytes: usize,
     ) -> Result<(Self, char), TableError> {
         let found = decode::encoding(&mut input)?;
         let mut sample = vec![0; SAMPLE];
@@ -170,7 +172,8 @@ impl<R: Read + Seek> Rows<R> {
         input.seek(SeekFrom::Start(0))?;
 
         let read = Arc::new(AtomicUsize::new(0));
-        let text = Bounded::new(Decoded::new(input, found.encoding), Arc::clone(&read));
+        let text = Decoded::new(input, found.encoding);
+        let text = Bounded::new(text, Arc::clone(&read), row_bytes);
         let mut rows = Self {
             reader: csv_reader(text, form.separator),
             separator: form.separator,

@@ -55,13 +55,14 @@ impl<F: Fn(&StringRecord) -> usize> Best<F> {
 pub(crate) fn read<R: Read + Seek>(
     mut input: R,
     known_names: impl Fn(&StringRecord) -> usize,
+    max_memory: usize,
 ) -> Result<SheetRows, TableError> {
     let mut start = [0; 8];
     let length = crate::read_start(&mut input, &mut start)?;
     if start[..length].starts_with(&OLD) {
         return Err(wrong(messages::legacy_workbook()));
     }
-    let format = package::check(&mut input)?;
+    let format = package::check(&mut input, max_memory)?;
     input.seek(SeekFrom::Start(0))?;
     let input = BufReader::new(input);
     let mut best = Best {
@@ -175,9 +176,12 @@ mod tests {
     use crate::{Row, rows::MAX_ROW_BYTES};
 
     fn read(input: Cursor<Vec<u8>>) -> Result<Vec<Row>, TableError> {
-        let mut rows = super::read(input, |cells| {
-            cells.iter().filter(|cell| *cell == "Price").count()
-        })?;
+        read_within(input, usize::MAX)
+    }
+
+    fn read_within(input: Cursor<Vec<u8>>, max_memory: usize) -> Result<Vec<Row>, TableError> {
+        let known = |cells: &StringRecord| cells.iter().filter(|cell| *cell == "Price").count();
+        let mut rows = super::read(input, known, max_memory)?;
         std::iter::from_fn(|| rows.next().transpose()).collect()
     }
 
@@ -369,6 +373,17 @@ mod tests {
         let spaces = r#"<text:s text:c="1000"/>"#.repeat(5_000);
         let cell = format!("<table:table-cell><text:p>{spaces}</text:p></table:table-cell>");
         assert_refused(ods_of(&cell, 1), "row 1 of");
+    }
+
+    #[test]
+    fn shared_strings_must_fit_into_the_memory_of_the_reader() {
+        let row = r#"<row><c t="s"><v>0</v></c></row>"#;
+        let strings = format!("<si><t>{}</t></si>", "x".repeat(1_000)).repeat(100);
+        let strings = format!("<sst>{strings}</sst>");
+        let file = || xlsx_with(row, ("xl/sharedStrings.xml", &strings));
+        assert_eq!(read_within(file(), 200_000).unwrap().len(), 1);
+        let refusal = read_within(file(), 50_000).unwrap_err();
+        assert_eq!(refusal.message(), messages::workbook_too_large());
     }
 
     #[test]
