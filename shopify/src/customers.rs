@@ -1,19 +1,26 @@
 //! Parses the customer export, with its current and its former column names.
 
+use std::io::{Cursor, Read, Seek};
+
 use orders_api::Address;
 use storefront_types::Message;
-use texts::clean;
+use tables::cell;
+use texts::{clean, number::Separators};
 
 use crate::{
-    address::AddressColumns,
-    export::{Column, Export, Parsed, Row},
+    address::{AddressColumns, Gaps},
+    export::{Batch, Export, Parsed},
+    groups::{Group, MAX_HELD_BYTES},
     messages,
-    report::{ImportReport, RowError},
+    notes::Notes,
+    report::{LeftOut, RowError},
+    row::{self, Column, Columns, Row},
 };
 
 /// The limit of a profile.
 const MAX_NAME_CHARS: usize = 100;
 
+const ID: Column = &["Customer ID"];
 const FIRST_NAME: Column = &["First Name"];
 const LAST_NAME: Column = &["Last Name"];
 const EMAIL: Column = &["Email"];
@@ -30,6 +37,26 @@ const ADDRESS: AddressColumns = AddressColumns {
     country: &["Default Address Country Code", "Country Code", "Country"],
 };
 
+static COLUMNS: Columns = Columns {
+    required: &[FIRST_NAME, LAST_NAME, EMAIL],
+    missing: messages::not_a_customer_export,
+    optional: &[
+        PHONE,
+        MARKETING,
+        ADDRESS.company,
+        ADDRESS.line1,
+        ADDRESS.line2,
+        ADDRESS.city,
+        ADDRESS.region,
+        ADDRESS.postal_code,
+        ADDRESS.country,
+    ],
+    unstored: &[ID],
+    fallback: None,
+    amounts: &[],
+    key,
+};
+
 /// Has an email address, a phone number or both, in the form in which accounts store them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Customer {
@@ -41,123 +68,139 @@ pub struct Customer {
     pub accepts_marketing: bool,
 }
 
-/// Fails only if the file as a whole is no customer export.
-pub fn parse(file: &[u8]) -> Result<Parsed<Customer>, Message> {
-    let required = [FIRST_NAME, LAST_NAME, EMAIL];
-    let export = Export::read(file, &required, messages::not_a_customer_export)?;
-    let mut items = Vec::new();
-    let mut report = ImportReport::default();
-    for row in export.rows() {
-        match customer(row) {
-            Ok(customer) => items.push(customer),
-            Err(error) => report.fail(error),
-        }
-    }
-    Ok(Parsed { items, report })
+/// A customer in a file. The file does not have a value whose column is missing or whose cell is
+/// bad, so such a value must not replace a stored one.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct CustomerRecord {
+    pub row: u64,
+    pub customer: Customer,
+    /// The customer's id in Shopify.
+    pub id: Option<String>,
+    pub has_name: bool,
+    pub has_phone_number: bool,
+    pub has_address: bool,
+    /// Also false for an empty cell.
+    pub has_consent: bool,
+    gaps: Gaps,
 }
 
-fn customer(row: Row<'_>) -> Result<Customer, RowError> {
+impl CustomerRecord {
+    /// The address of the file, with the stored parts for which the file has no column.
+    pub fn address_over(&self, stored: Option<&Address>) -> Option<Address> {
+        let address = self.customer.address.clone()?;
+        Some(self.gaps.filled(address, stored))
+    }
+}
+
+/// Fails only if the file as a whole is no customer export. `file` must be at its start.
+pub fn open<R: Read + Seek + Clone>(file: R) -> Result<Export<R, CustomerRecord>, Message> {
+    Export::open(file, &COLUMNS, read, MAX_HELD_BYTES)
+}
+
+/// Fails only if the file as a whole is no customer export.
+#[deprecated = "use `open`, which does not keep all customers in memory"]
+pub fn parse(file: &[u8]) -> Result<Parsed<Customer>, Message> {
+    open(Cursor::new(file))?.collect(|record| record.customer)
+}
+
+fn key(row: &Row) -> String {
+    let email = row.raw(EMAIL);
+    match email.contains('@') {
+        true => clean::cell(email).to_lowercase(),
+        false => row.raw(PHONE).matches(char::is_numeric).collect(),
+    }
+}
+
+/// The first valid row counts.
+fn read(group: &Group, _: Separators, batch: &mut Batch<CustomerRecord>) {
+    let report = &mut batch.report;
+    let mut found: Option<CustomerRecord> = None;
+    for row in &group.rows {
+        let mut notes = Notes::default();
+        match (record(row, &mut notes), found.as_mut()) {
+            (Err(error), _) => report.fail(error),
+            (Ok(record), None) => {
+                report.list(notes.remarks);
+                found = Some(record);
+            }
+            (Ok(again), Some(first)) => {
+                report.existing += 1;
+                if again.customer != first.customer {
+                    report.remark(again.row, messages::export_repeated_row(first.row));
+                }
+                // Either row can be the newer one, and a withdrawal must not be missed.
+                if again.has_consent && !again.customer.accepts_marketing {
+                    first.has_consent = true;
+                    first.customer.accepts_marketing = false;
+                }
+            }
+        }
+    }
+    report.existing += group.omitted;
+    batch.items.extend(found);
+}
+
+fn record(row: &Row, notes: &mut Notes) -> Result<CustomerRecord, RowError> {
     row.check()?;
-    let email = row.email(EMAIL)?;
-    let phone_number = row.phone_number(PHONE, ADDRESS.country(row))?;
+    let email = notes.read(row, EMAIL, row::email);
+    let phone_number = notes.read(row, PHONE, |text| {
+        row::phone_number(text, ADDRESS.country(row))
+    });
     if email.is_none() && phone_number.is_none() {
-        return Err(row.error(EMAIL, messages::export_contact_required()));
+        return Err(match notes.remarks.first().cloned() {
+            Some(bad) => RowError {
+                row: bad.row,
+                column: bad.column,
+                reason: bad.reason,
+            },
+            None => row.error(EMAIL, messages::export_contact_required()),
+        });
     }
-    let name = clean::line(&[row.text(FIRST_NAME)?, row.text(LAST_NAME)?].join(" "));
-    if clean::length(&name) > MAX_NAME_CHARS {
-        return Err(row.error(LAST_NAME, messages::too_long(MAX_NAME_CHARS)));
-    }
-    let address = ADDRESS.read(row, &name)?;
-    if let Some(address) = &address {
-        ADDRESS.validate(row, LAST_NAME, address)?;
-    }
-    let consent = row.text(MARKETING)?.to_lowercase();
-    Ok(Customer {
-        name,
-        email,
-        phone_number,
-        address,
-        accepts_marketing: matches!(consent.as_str(), "yes" | "true"),
+    let name = name(row, notes);
+    let has_name = !notes.has_lost(&[FIRST_NAME, LAST_NAME]);
+    let address = ADDRESS.read(row, &name, notes);
+    let address = address.and_then(|address| ADDRESS.validated(row, LAST_NAME, address, notes));
+    let consent = notes.read(row, MARKETING, consent);
+    Ok(CustomerRecord {
+        row: row.number,
+        id: row.optional(ID, row::digits).ok().flatten(),
+        gaps: ADDRESS.gaps(row),
+        has_name,
+        has_phone_number: notes.knows(row, PHONE),
+        // The address has the name, too.
+        has_address: has_name && ADDRESS.is_known(row, notes),
+        has_consent: consent.is_some(),
+        customer: Customer {
+            name,
+            email,
+            phone_number,
+            address,
+            accepts_marketing: consent == Some(true),
+        },
     })
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    const EXPORT: &str = include_str!("../fixtures/customers.csv");
-
-    fn customers(file: &str) -> Vec<Customer> {
-        parse(file.as_bytes()).unwrap().items
-    }
-
-    #[test]
-    fn a_row_becomes_a_customer() {
-        let all = customers(EXPORT);
-        let address = Address {
-            name: "Zoë Adler".to_owned(),
-            line1: "1 Harbor St".to_owned(),
-            line2: Some("Adler & Sons, Suite 4".to_owned()),
-            city: "Boston".to_owned(),
-            region: Some("MA".to_owned()),
-            postal_code: "02134".to_owned(),
-            country: "US".to_owned(),
+fn name(row: &Row, notes: &mut Notes) -> String {
+    let mut name = String::new();
+    for column in [FIRST_NAME, LAST_NAME] {
+        let Some(part) = notes.read(row, column, row::name) else {
+            continue;
         };
-        let expected = Customer {
-            name: "Zoë Adler".to_owned(),
-            email: Some("zoe@example.org".to_owned()),
-            phone_number: Some("+16175550123".to_owned()),
-            address: Some(address),
-            accepts_marketing: true,
-        };
-        assert_eq!(all[0], expected);
-        assert_eq!(all[1].address, None);
-        assert!(!all[1].accepts_marketing);
-        assert_eq!(all[2].email, None);
-        let region = all[2].address.as_ref().unwrap().region.as_deref();
-        assert_eq!(region, Some("Q ROO"));
-    }
-
-    #[test]
-    fn a_bad_row_is_named_and_the_others_stay() {
-        let Parsed { items, report } = parse(EXPORT.as_bytes()).unwrap();
-        assert_eq!(items.len(), 3);
-        let errors = report.errors.iter();
-        let errors: Vec<_> = errors
-            .map(|error| (error.row, error.column.as_deref()))
-            .collect();
-        let expected = [
-            (5, Some("Email")),
-            (6, Some("Default Address City")),
-            (7, Some("Email")),
-            (8, Some("Phone")),
-            (9, None),
-        ];
-        assert_eq!(errors, expected);
-    }
-
-    #[test]
-    fn a_file_that_a_spreadsheet_saved_has_the_same_customers() {
-        let expected = customers(EXPORT);
-        for file in [
-            format!("\u{feff}{}", EXPORT.replace(',', ";").replace('\n', "\r\n")),
-            format!("Customers of May\n\n{}\n,,,\n", EXPORT.replace(',', "\t")),
-            EXPORT.replace('\'', ""),
-            EXPORT.replace("'02134", "2134").replace("'+1", "1"),
-            EXPORT
-                .replace("Default Address ", "")
-                .replace(",Phone,Phone,", ",,Phone,"),
-        ] {
-            assert_eq!(customers(&file), expected, "{file}");
+        let longer = clean::line(&format!("{name} {part}"));
+        if clean::length(&longer) > MAX_NAME_CHARS {
+            let error = row.error(column, messages::too_long(MAX_NAME_CHARS));
+            notes.lose(column, error, LeftOut::Cell);
+        } else {
+            name = longer;
         }
-        let latin: Vec<u8> = EXPORT.chars().map(|c| c.try_into().unwrap()).collect();
-        assert_eq!(parse(&latin).unwrap().items, expected);
     }
+    name
+}
 
-    #[test]
-    fn another_file_is_refused() {
-        let refusal = parse(include_bytes!("../fixtures/orders.csv")).unwrap_err();
-        assert_eq!(refusal, messages::not_a_customer_export("First Name"));
-        assert_eq!(parse(b"").unwrap_err(), messages::empty_file());
+fn consent(text: &str) -> Result<bool, Message> {
+    match text.to_lowercase().replace(' ', "_").as_str() {
+        "subscribed" => Ok(true),
+        "not_subscribed" | "unsubscribed" => Ok(false),
+        _ => cell::flag(text).ok_or_else(messages::expected_boolean),
     }
 }

@@ -1,25 +1,22 @@
-//! Reads the cells of an export by the names of their columns.
+//! Reads an export in batches, so that its size does not decide about the memory.
 
-use std::{collections::BTreeMap, io::Cursor};
+use std::io::{Read, Seek};
 
-use storefront_types::{Country, Message};
-use tables::{StringRecord, Table};
-use texts::{Email, PhoneNumber, clean};
+use storefront_types::Message;
+use texts::number::Separators;
 
 use crate::{
-    messages::{self, Grouped},
-    report::{ImportReport, RowError},
+    groups::{Group, Groups, Survey},
+    report::ImportReport,
+    row::Columns,
 };
 
-/// The dashboard forwards no larger upload.
-pub const MAX_FILE_BYTES: usize = 15 * 1024 * 1024;
+/// About two million customers, or half a million line items.
+pub const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
 
-/// More than a CSV export of the largest size has. A compressed workbook can hold far more.
-const MAX_ROWS: usize = 200_000;
-
-/// Longest cell that an import keeps. Shopify's names have at most 255 characters, and a line item
-/// joins two of them.
-const MAX_CELL_CHARS: usize = 1_000;
+/// A batch is stored within a statement timeout, and holds a lock for each of its contacts.
+const BATCH_SIZE: usize = 250;
+const BATCH_BYTES: usize = 512 * 1024;
 
 /// The valid items of a file, and a report that has the errors of the others.
 #[derive(Debug)]
@@ -28,143 +25,68 @@ pub struct Parsed<T> {
     pub report: ImportReport,
 }
 
-/// The names of a column, the current one first.
-pub(crate) type Column = &'static [&'static str];
+/// The same for some of its rows.
+pub type Batch<T> = Parsed<T>;
 
-fn key(name: &str) -> String {
-    clean::line(name).to_lowercase()
+/// Adds the items of a group to a batch.
+pub(crate) type ReadGroup<T> = fn(&Group, Separators, &mut Batch<T>);
+
+/// A file of customers or of orders. It always gives the same batches.
+pub struct Export<R, T> {
+    groups: Groups<R>,
+    survey: Survey,
+    read: ReadGroup<T>,
 }
 
-#[derive(Debug)]
-pub(crate) struct Export {
-    header: StringRecord,
-    positions: BTreeMap<String, usize>,
-    rows: Vec<tables::Row>,
-}
-
-impl Export {
-    /// `missing` explains that the file lacks a required column.
-    pub(crate) fn read(
-        file: &[u8],
-        required: &[Column],
-        missing: fn(&'static str) -> Message,
+impl<R: Read + Seek + Clone, T> Export<R, T> {
+    pub(crate) fn open(
+        input: R,
+        columns: &'static Columns,
+        read: ReadGroup<T>,
+        max_held_bytes: usize,
     ) -> Result<Self, Message> {
-        let has = |cells: &StringRecord, column: Column| {
-            let is_name = |cell: &str| column.iter().any(|name| key(name) == key(cell));
-            cells.iter().any(is_name)
-        };
-        let known = |cells: &StringRecord| required.iter().filter(|one| has(cells, one)).count();
-        let mut table = Table::open(Cursor::new(file), known).map_err(|error| error.message())?;
-        let header = table.header().clone();
-        if let Some(column) = required.iter().find(|column| !has(&header, column)) {
-            return Err(missing(column[0]));
-        }
-        let mut rows = Vec::new();
-        while let Some(row) = table.next_row().map_err(|error| error.message())? {
-            if rows.len() == MAX_ROWS {
-                return Err(messages::too_many_export_rows(Grouped(MAX_ROWS)));
-            }
-            rows.push(row);
-        }
-        let names = header.iter().enumerate();
-        let positions = names.map(|(at, name)| (key(name), at)).collect();
+        let (groups, survey) = Groups::open(input, columns, max_held_bytes)?;
         Ok(Self {
-            header,
-            positions,
-            rows,
+            groups,
+            survey,
+            read,
         })
     }
 
-    pub(crate) fn rows(&self) -> impl Iterator<Item = Row<'_>> {
-        self.rows.iter().map(|row| Row { export: self, row })
-    }
-
-    fn position(&self, column: Column) -> Option<usize> {
-        let find = |name: &&str| self.positions.get(&name.to_lowercase()).copied();
-        column.iter().find_map(find)
-    }
-}
-
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Row<'a> {
-    export: &'a Export,
-    row: &'a tables::Row,
-}
-
-impl<'a> Row<'a> {
-    /// Fails if the cells may be shifted or garbled.
-    pub(crate) fn check(self) -> Result<(), RowError> {
-        let mut beyond = self.row.cells.iter().skip(self.export.header.len());
-        if beyond.any(|cell| !cell.trim().is_empty()) {
-            return Err(self.error(&[], messages::export_row_too_wide()));
-        }
-        if self.row.is_damaged {
-            return Err(self.error(&[], messages::export_row_damaged()));
-        }
-        Ok(())
-    }
-
-    pub(crate) fn error(self, column: Column, reason: Message) -> RowError {
-        let in_file = self.export.position(column);
-        let in_file = in_file.and_then(|at| self.export.header.get(at));
-        RowError {
-            row: self.row.number,
-            column: in_file.or(column.first().copied()).map(clean::line),
-            reason,
+    /// The report before the first batch.
+    pub fn report(&self) -> ImportReport {
+        ImportReport {
+            rows: self.survey.rows,
+            dropped_columns: self.survey.dropped_columns.clone(),
+            ..ImportReport::default()
         }
     }
 
-    /// Empty if the file lacks the column.
-    pub(crate) fn raw(self, column: Column) -> &'a str {
-        let at = self.export.position(column);
-        let cell = at.and_then(|at| self.row.cells.get(at));
-        cell.unwrap_or_default().trim()
-    }
-
-    pub(crate) fn text(self, column: Column) -> Result<String, RowError> {
-        let text = clean::cell(self.raw(column));
-        if clean::length(&text) > MAX_CELL_CHARS {
-            return Err(self.error(column, messages::too_long(Grouped(MAX_CELL_CHARS))));
+    pub fn next_batch(&mut self) -> Result<Option<Batch<T>>, Message> {
+        let mut batch = Batch {
+            items: Vec::new(),
+            report: ImportReport::default(),
+        };
+        let mut bytes = 0;
+        while batch.items.len() < BATCH_SIZE
+            && bytes < BATCH_BYTES
+            && let Some(group) = self.groups.next_group()?
+        {
+            bytes += group.bytes();
+            batch.report.rows_done += group.rows.len() as u64 + group.omitted;
+            (self.read)(&group, self.survey.separators, &mut batch);
         }
-        Ok(text)
+        Ok((batch.report.rows_done > 0).then_some(batch))
     }
 
-    /// `None` for an empty cell.
-    pub(crate) fn optional<T>(
-        self,
-        column: Column,
-        parse: impl FnOnce(&str) -> Result<T, Message>,
-    ) -> Result<Option<T>, RowError> {
-        let text = self.text(column)?;
-        let parsed = (!text.is_empty()).then(|| parse(&text)).transpose();
-        parsed.map_err(|reason| self.error(column, reason))
-    }
-
-    pub(crate) fn required<T>(
-        self,
-        column: Column,
-        parse: impl FnOnce(&str) -> Result<T, Message>,
-    ) -> Result<T, RowError> {
-        self.optional(column, parse)?
-            .ok_or_else(|| self.error(column, messages::required()))
-    }
-
-    pub(crate) fn email(self, column: Column) -> Result<Option<String>, RowError> {
-        self.optional(column, |text| match Email::parse(text) {
-            Ok(email) => Ok(email.as_str().to_owned()),
-            Err(_) => Err(messages::invalid_email()),
-        })
-    }
-
-    /// A number without a country code belongs to `country`.
-    pub(crate) fn phone_number(
-        self,
-        column: Column,
-        country: Option<Country>,
-    ) -> Result<Option<String>, RowError> {
-        self.optional(column, |text| match PhoneNumber::parse(text, country) {
-            Ok(number) => Ok(number.as_str().to_owned()),
-            Err(_) => Err(messages::invalid_phone_number()),
-        })
+    /// Keeps all items in memory.
+    pub(crate) fn collect<V>(mut self, value: fn(T) -> V) -> Result<Parsed<V>, Message> {
+        let mut items = Vec::new();
+        let mut report = self.report();
+        while let Some(batch) = self.next_batch()? {
+            items.extend(batch.items.into_iter().map(value));
+            report.add(batch.report);
+        }
+        Ok(Parsed { items, report })
     }
 }
