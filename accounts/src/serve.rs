@@ -77,6 +77,7 @@ pub async fn serve(
     let mut jobs = Jobs::new(&readiness);
     follow_primary(&mut jobs, primary, accounts.region.to_string());
     jobs.wait_for(async move { until_prepared(&ready, || database::migrate(&sql)).await });
+    crate::staff::start_imports(&mut jobs, &accounts);
     jobs.start_beside_primary(
         "sweep",
         "expired codes and sessions are not deleted",

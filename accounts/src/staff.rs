@@ -15,7 +15,7 @@ mod views;
 
 use std::sync::Arc;
 
-use axum::{Router, extract::DefaultBodyLimit, middleware};
+use axum::{Router, middleware};
 use storefront_service::{CompleteDocument, StaffGuard, require_permission};
 use storefront_token::Verifier;
 use storefront_types::Problem;
@@ -24,13 +24,11 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::state::Accounts;
 
+pub(crate) use customer_import::start_imports;
 pub use sign_in::create_owner;
 
 /// The routes that need a permission. `routes!` registers no route without documenting it.
 fn guarded() -> OpenApiRouter<Arc<Accounts>> {
-    let import = OpenApiRouter::new()
-        .routes(routes!(customer_import::import))
-        .layer(DefaultBodyLimit::max(shopify::MAX_FILE_BYTES));
     OpenApiRouter::new()
         .routes(routes!(people::list, people::invite))
         .routes(routes!(people::change_role, people::remove))
@@ -50,7 +48,7 @@ fn guarded() -> OpenApiRouter<Arc<Accounts>> {
         .routes(routes!(personal_data::export_by_contact))
         .routes(routes!(personal_data::erase_by_contact))
         .routes(routes!(customers::end_sessions))
-        .merge(import)
+        .merge(customer_import::routes())
 }
 
 /// The routes to sign in and out.

@@ -197,6 +197,7 @@ impl Features {
     pub(crate) fn start_jobs(&self, jobs: &mut Jobs) {
         orders_settings::start_jobs(jobs, &self.settings);
         orders_records::start_jobs(jobs, &self.records);
+        orders_history::start_jobs(jobs, &self.history);
         orders_stock::start_jobs(jobs, &self.stock);
         orders_finance::start_jobs(jobs, &self.finance);
         orders_checkout::start_jobs(jobs, &self.checkout, &self.webhook.payments);

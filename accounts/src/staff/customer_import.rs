@@ -2,56 +2,227 @@
 
 use std::sync::Arc;
 
-use axum::{body::Bytes, extract::State};
-use http::StatusCode;
-use serde_json::json;
-use shopify::{ImportReport, Parsed, customers::Customer};
-use storefront_service::{Staff, audit, invalid_field, private};
+use axum::{
+    body::Body,
+    extract::{Path, State},
+};
+use futures_util::future::BoxFuture;
+use serde::Deserialize;
+use shopify::{Export, ImportReport, customers::CustomerRecord};
+use shopify_import::{
+    Destination, Import, Mode, StoredFile,
+    requests::{self, UploadQuery},
+    run_imports,
+};
+use storefront_service::{
+    Staff, StrictJson, StrictQuery,
+    database::{Held, Pool},
+    jobs::Jobs,
+};
 use storefront_token::Permission;
-use storefront_types::ProblemType;
+use storefront_types::{Message, Page, Problem, Region};
+use tokio::sync::Notify;
+use utoipa::{IntoParams, ToSchema};
+use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
-    identity::imported::open_accounts,
-    state::{Accounts, Answer, database_error},
+    consent::Consents,
+    identity::imported::import_customers,
+    state::{Accounts, Answer},
 };
 
-/// Customers in one transaction, which holds a lock for each of their contacts.
-const BATCH_SIZE: usize = 250;
-
-/// Imports Shopify's customer export of at most 15 MiB, and sends no message.
-///
-/// Existing accounts stay as they are, so the request is safe to repeat. Also needs the permission
-/// `customers`.
-#[utoipa::path(post, path = "/admin/v1/customers/import", request_body(content = String, content_type = "text/csv"),
-    extensions(("x-permission" = json!("import"))), responses((status = 200, body = ImportReport)))]
-pub(crate) async fn import(
-    State(accounts): State<Arc<Accounts>>,
-    staff: Staff,
-    file: Bytes,
-) -> Answer {
-    staff.require(Permission::Customers)?;
-    let parsed = tokio::task::spawn_blocking(move || shopify::customers::parse(&file))
-        .await
-        .map_err(|_| ProblemType::Internal)?
-        .map_err(|reason| invalid_field("file", reason))?;
-    let report = store(&accounts, parsed)
-        .await
-        .map_err(|error| database_error(&error))?;
-    Ok(private(StatusCode::OK, &report))
+#[derive(Clone)]
+struct Customers {
+    sql: Pool,
+    region: Region,
+    consents: Consents,
 }
 
-async fn store(
-    accounts: &Accounts,
-    Parsed { items, mut report }: Parsed<Customer>,
-) -> Result<ImportReport, sqlx::Error> {
-    for batch in items.chunks(BATCH_SIZE) {
-        let new = open_accounts(&accounts.sql, batch, &accounts.region).await?;
-        report.count(batch.len(), new);
+impl Customers {
+    fn of(accounts: &Accounts) -> Self {
+        Self {
+            sql: accounts.sql.clone(),
+            region: accounts.region.clone(),
+            consents: accounts.consents.clone(),
+        }
     }
-    if report.imported > 0 {
-        let counts = json!({"customers": report.imported});
-        let mut sql = accounts.sql.acquire().await?;
-        audit::record_change(&mut sql, ("shopify", "customers"), None, Some((1, &counts))).await?;
+}
+
+impl Destination for Customers {
+    type Record = CustomerRecord;
+
+    const NAME: &'static str = "customers";
+    const PATH: &'static str = "/admin/v1/customer-imports";
+
+    fn queued() -> &'static Notify {
+        static QUEUED: Notify = Notify::const_new();
+        &QUEUED
     }
-    Ok(report)
+
+    fn open(file: StoredFile) -> Result<Export<StoredFile, CustomerRecord>, Message> {
+        shopify::customers::open(file)
+    }
+
+    fn connection(&self) -> BoxFuture<'_, Result<Held, sqlx::Error>> {
+        Box::pin(self.sql.acquire())
+    }
+
+    fn store<'a>(
+        &'a self,
+        records: &'a [CustomerRecord],
+        mode: Mode,
+    ) -> BoxFuture<'a, Result<ImportReport, sqlx::Error>> {
+        Box::pin(async move {
+            let report = import_customers(&self.sql, records, mode, &self.region).await?;
+            if !mode.is_preview {
+                self.consents.wake();
+            }
+            Ok(report)
+        })
+    }
+}
+
+pub(crate) fn start_imports(jobs: &mut Jobs, accounts: &Accounts) {
+    jobs.start(
+        "customer-imports",
+        "uploaded customer files are not imported",
+        &Customers::of(accounts),
+        run_imports::<Customers>,
+    );
+}
+
+pub(super) fn routes() -> OpenApiRouter<Arc<Accounts>> {
+    OpenApiRouter::new()
+        .routes(routes!(import))
+        .routes(routes!(list, preview))
+        .routes(routes!(show, discard))
+        .routes(routes!(apply))
+}
+
+#[derive(Deserialize, IntoParams)]
+#[into_params(parameter_in = Query)]
+struct ProofQuery {
+    /// You can prove the file's consents to email marketing, so these customers join the
+    /// newsletter. By default true for `/admin/v1/customers/import`, and otherwise false.
+    has_consent_proof: Option<bool>,
+}
+
+/// Confirms the preview of a customer file.
+#[derive(Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+struct CustomerImportConfirmation {
+    /// You can prove the file's consents to email marketing, so these customers join the
+    /// newsletter. A refusal in the file counts either way.
+    #[serde(default)]
+    has_consent_proof: bool,
+}
+
+/// Imports Shopify's customer export of at most 256 MiB without a preview, and sends no message.
+///
+/// It corrects what an earlier import wrote, unless the customer has changed that, so the request is
+/// safe to repeat. Also needs the permission `customers`.
+#[utoipa::path(post, path = "/admin/v1/customers/import", params(UploadQuery, ProofQuery), request_body(content = String, content_type = "text/csv"),
+    extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = ImportReport), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
+        (status = 429, body = Problem, description = "Too many imports are unfinished")))]
+async fn import(
+    State(accounts): State<Arc<Accounts>>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<UploadQuery>,
+    StrictQuery(proof): StrictQuery<ProofQuery>,
+    file: Body,
+) -> Answer {
+    staff.require(Permission::Customers)?;
+    let mode = Mode {
+        is_preview: false,
+        has_consent_proof: true,
+    };
+    requests::upload(
+        &Customers::of(&accounts),
+        &staff,
+        query,
+        mode,
+        proof.has_consent_proof,
+        file,
+    )
+    .await
+}
+
+/// Uploads Shopify's customer export of at most 256 MiB, and returns what it would change. Also needs
+/// the permission `customers`.
+#[utoipa::path(post, path = "/admin/v1/customer-imports", params(UploadQuery, ProofQuery), request_body(content = String, content_type = "text/csv"),
+    extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Import), (status = 202, body = Import, description = "The check goes on. `Location` has its progress"),
+        (status = 429, body = Problem, description = "Too many imports are unfinished")))]
+async fn preview(
+    State(accounts): State<Arc<Accounts>>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<UploadQuery>,
+    StrictQuery(proof): StrictQuery<ProofQuery>,
+    file: Body,
+) -> Answer {
+    staff.require(Permission::Customers)?;
+    let mode = Mode {
+        is_preview: true,
+        has_consent_proof: false,
+    };
+    requests::upload(
+        &Customers::of(&accounts),
+        &staff,
+        query,
+        mode,
+        proof.has_consent_proof,
+        file,
+    )
+    .await
+}
+
+/// Lists the 20 newest customer imports of the last day, without their errors and remarks. Also needs
+/// the permission `customers`.
+#[utoipa::path(get, path = "/admin/v1/customer-imports", extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Page<Import>)))]
+async fn list(State(accounts): State<Arc<Accounts>>, staff: Staff) -> Answer {
+    staff.require(Permission::Customers)?;
+    requests::list(&Customers::of(&accounts)).await
+}
+
+/// Returns the progress or the result of a customer import. Also needs the permission `customers`.
+#[utoipa::path(get, path = "/admin/v1/customer-imports/{id}", params(("id" = Uuid, Path)), extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Import)))]
+async fn show(
+    State(accounts): State<Arc<Accounts>>,
+    staff: Staff,
+    Path(id): Path<String>,
+) -> Answer {
+    staff.require(Permission::Customers)?;
+    requests::show(&Customers::of(&accounts), &id).await
+}
+
+/// Imports the customers of a preview. Also needs the permission `customers`.
+#[utoipa::path(post, path = "/admin/v1/customer-imports/{id}/apply", params(("id" = Uuid, Path)), request_body = CustomerImportConfirmation,
+    extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Import), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
+        (status = 409, body = Problem, description = "The preview is not ready")))]
+async fn apply(
+    State(accounts): State<Arc<Accounts>>,
+    staff: Staff,
+    Path(id): Path<String>,
+    StrictJson(confirmation): StrictJson<CustomerImportConfirmation>,
+) -> Answer {
+    staff.require(Permission::Customers)?;
+    let has_proof = confirmation.has_consent_proof;
+    requests::apply(&Customers::of(&accounts), &id, has_proof).await
+}
+
+/// Stops a customer import, and deletes its file and its report. What it has stored stays. Also needs
+/// the permission `customers`.
+#[utoipa::path(delete, path = "/admin/v1/customer-imports/{id}", params(("id" = Uuid, Path)), extensions(("x-permission" = json!("import"))),
+    responses((status = 204)))]
+async fn discard(
+    State(accounts): State<Arc<Accounts>>,
+    staff: Staff,
+    Path(id): Path<String>,
+) -> Answer {
+    staff.require(Permission::Customers)?;
+    requests::discard(&Customers::of(&accounts), &id).await
 }

@@ -1,6 +1,6 @@
 //! The routes of this feature.
 
-use axum::{Router, extract::DefaultBodyLimit, routing::post};
+use axum::{Router, routing::post};
 use orders_http::Routes;
 use shopify::history::{ERASURE_PATH, LOOKUP_PATH};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -12,7 +12,9 @@ pub fn routes() -> Routes<History> {
         .routes(routes!(staff::list))
         .routes(routes!(staff::show))
         .routes(routes!(staff::import))
-        .layer(DefaultBodyLimit::max(shopify::MAX_FILE_BYTES));
+        .routes(routes!(staff::list_imports, staff::preview))
+        .routes(routes!(staff::show_import, staff::discard))
+        .routes(routes!(staff::apply));
     let internal = Router::new()
         .route(LOOKUP_PATH, post(internal::look_up))
         .route(ERASURE_PATH, post(internal::erase));

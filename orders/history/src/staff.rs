@@ -1,25 +1,25 @@
 //! Staff import the history, and search it.
 
 use axum::{
-    body::Bytes,
+    body::Body,
     extract::{Path, State},
 };
 use http::StatusCode;
-use orders_db::{DatabaseError, after_sale};
 use orders_http::{Answer, cursor, database_failed, no_such_order};
 use serde::Deserialize;
-use shopify::{ImportReport, Parsed, history::ImportedOrder, messages};
+use shopify::{ImportReport, history::ImportedOrder, messages};
+use shopify_import::{
+    Import, Mode,
+    requests::{self, UploadQuery},
+};
 use storefront_service::{ProblemResponse, Staff, StrictQuery, invalid_field, page_limit, private};
 use storefront_token::Permission;
-use storefront_types::{Page, ProblemType};
+use storefront_types::{Page, Problem};
 use texts::{Email, PhoneNumber, clean};
 use utoipa::IntoParams;
 use uuid::Uuid;
 
 use crate::store::{Filter, History};
-
-/// Orders in one statement, which has to end within the pool's statement timeout.
-const BATCH_SIZE: usize = 250;
 
 #[derive(Debug, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields)]
@@ -83,31 +83,92 @@ pub(crate) async fn show(
     Ok(private(StatusCode::OK, &order.ok_or_else(no_such_order)?))
 }
 
-/// Imports Shopify's order export of at most 15 MiB as read-only history.
+/// Imports Shopify's order export of at most 256 MiB as read-only history, without a preview.
 ///
-/// Known orders stay as they are, so the request is safe to repeat. Also needs the permissions
-/// `orders`, `sales` and `customers`.
-#[utoipa::path(post, path = "/admin/v1/imported-orders/import", request_body(content = String, content_type = "text/csv"),
-    extensions(("x-permission" = json!("import"))), responses((status = 200, body = ImportReport)))]
-pub(crate) async fn import(State(history): State<History>, staff: Staff, file: Bytes) -> Answer {
+/// It corrects known orders, so the request is safe to repeat. Also needs the permissions `orders`,
+/// `sales` and `customers`.
+#[utoipa::path(post, path = "/admin/v1/imported-orders/import", params(UploadQuery), request_body(content = String, content_type = "text/csv"),
+    extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = ImportReport), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
+        (status = 429, body = Problem, description = "Too many imports are unfinished")))]
+pub(crate) async fn import(
+    State(history): State<History>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<UploadQuery>,
+    file: Body,
+) -> Answer {
     require_access(&staff)?;
-    let parsed = tokio::task::spawn_blocking(move || shopify::orders::parse(&file))
-        .await
-        .map_err(|_| ProblemType::Internal)?
-        .map_err(|reason| invalid_field("file", reason))?;
-    let report = after_sale(store(&history, parsed)).await;
-    Ok(private(StatusCode::OK, &report.map_err(database_failed)?))
+    let mode = Mode {
+        is_preview: false,
+        has_consent_proof: false,
+    };
+    requests::upload(&history, &staff, query, mode, None, file).await
 }
 
-async fn store(
-    history: &History,
-    Parsed { items, mut report }: Parsed<ImportedOrder>,
-) -> Result<ImportReport, DatabaseError> {
-    for batch in items.chunks(BATCH_SIZE) {
-        report.count(batch.len(), history.add(batch).await?);
-    }
-    if report.imported > 0 {
-        history.record_import(&report).await?;
-    }
-    Ok(report)
+/// Uploads Shopify's order export of at most 256 MiB, and returns what it would change. Also needs
+/// the permissions `orders`, `sales` and `customers`.
+#[utoipa::path(post, path = "/admin/v1/order-imports", params(UploadQuery), request_body(content = String, content_type = "text/csv"),
+    extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Import), (status = 202, body = Import, description = "The check goes on. `Location` has its progress"),
+        (status = 429, body = Problem, description = "Too many imports are unfinished")))]
+pub(crate) async fn preview(
+    State(history): State<History>,
+    staff: Staff,
+    StrictQuery(query): StrictQuery<UploadQuery>,
+    file: Body,
+) -> Answer {
+    require_access(&staff)?;
+    let mode = Mode {
+        is_preview: true,
+        has_consent_proof: false,
+    };
+    requests::upload(&history, &staff, query, mode, None, file).await
+}
+
+/// Lists the 20 newest order imports of the last day, without their errors and remarks. Also needs
+/// the permissions `orders`, `sales` and `customers`.
+#[utoipa::path(get, path = "/admin/v1/order-imports", extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Page<Import>)))]
+pub(crate) async fn list_imports(State(history): State<History>, staff: Staff) -> Answer {
+    require_access(&staff)?;
+    requests::list(&history).await
+}
+
+/// Returns the progress or the result of an order import. Also needs the permissions `orders`,
+/// `sales` and `customers`.
+#[utoipa::path(get, path = "/admin/v1/order-imports/{id}", params(("id" = Uuid, Path)), extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Import)))]
+pub(crate) async fn show_import(
+    State(history): State<History>,
+    staff: Staff,
+    Path(id): Path<String>,
+) -> Answer {
+    require_access(&staff)?;
+    requests::show(&history, &id).await
+}
+
+/// Imports the orders of a preview. Also needs the permissions `orders`, `sales` and `customers`.
+#[utoipa::path(post, path = "/admin/v1/order-imports/{id}/apply", params(("id" = Uuid, Path)), extensions(("x-permission" = json!("import"))),
+    responses((status = 200, body = Import), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
+        (status = 409, body = Problem, description = "The preview is not ready")))]
+pub(crate) async fn apply(
+    State(history): State<History>,
+    staff: Staff,
+    Path(id): Path<String>,
+) -> Answer {
+    require_access(&staff)?;
+    requests::apply(&history, &id, false).await
+}
+
+/// Stops an order import, and deletes its file and its report. What it has stored stays. Also needs
+/// the permissions `orders`, `sales` and `customers`.
+#[utoipa::path(delete, path = "/admin/v1/order-imports/{id}", params(("id" = Uuid, Path)), extensions(("x-permission" = json!("import"))),
+    responses((status = 204)))]
+pub(crate) async fn discard(
+    State(history): State<History>,
+    staff: Staff,
+    Path(id): Path<String>,
+) -> Answer {
+    require_access(&staff)?;
+    requests::discard(&history, &id).await
 }

@@ -1,10 +1,8 @@
 //! The table `imported_order`.
 
 use orders_db::{Connections, DatabaseError, within};
-use serde_json::json;
-use shopify::{ImportReport, history::ImportedOrder};
+use shopify::history::ImportedOrder;
 use sqlx::types::Json;
-use storefront_service::audit;
 use storefront_types::Page;
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -25,29 +23,6 @@ pub(crate) enum Filter<'a> {
 }
 
 impl History {
-    /// Returns how many of the orders were new.
-    pub(crate) async fn add(&self, orders: &[ImportedOrder]) -> Result<u64, DatabaseError> {
-        let insert = sqlx::query(
-            "insert into imported_order (id, number, placed_at, contact, content)
-             select (one ->> 'id')::uuid, lower(ltrim(one ->> 'number', '#')), (one ->> 'placed_at')::timestamptz,
-                    one #>> '{customer,contact}', one
-             from jsonb_array_elements($1) one
-             on conflict (id) do nothing",
-        );
-        let done = within(insert.bind(Json(orders)).execute(&self.sql)).await?;
-        Ok(done.rows_affected())
-    }
-
-    /// Names the colleague in the audit log.
-    pub(crate) async fn record_import(&self, report: &ImportReport) -> Result<(), DatabaseError> {
-        let counts = json!({"orders": report.imported});
-        within(async {
-            let mut sql = self.sql.acquire().await?;
-            audit::record_change(&mut sql, ("shopify", "orders"), None, Some((1, &counts))).await
-        })
-        .await
-    }
-
     pub(crate) async fn one(&self, id: Uuid) -> Result<Option<ImportedOrder>, DatabaseError> {
         let read = sqlx::query_scalar::<_, Json<ImportedOrder>>(
             "select content from imported_order where id = $1",

@@ -22,6 +22,7 @@ mod encrypted;
 mod events;
 mod failover;
 mod idle;
+mod imported_orders;
 mod incoming;
 mod invoices;
 mod jobs;

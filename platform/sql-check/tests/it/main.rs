@@ -69,6 +69,7 @@ async fn all_fixed_sql_matches_the_schema() {
     };
     // Each service runs these in its own database.
     let shared = queries_of("platform");
+    let imports = queries_of("shopify");
     let folders = fs::read_dir(repository)
         .unwrap()
         .map(|entry| entry.unwrap().path());
@@ -92,7 +93,10 @@ async fn all_fixed_sql_matches_the_schema() {
                 .replace("compression lz4", "compression pglz");
             sql.execute(AssertSqlSafe(text)).await.unwrap();
         }
-        for query in queries_of(name).iter().chain(&shared) {
+        let imports = imports
+            .iter()
+            .filter(|_| ["accounts", "orders"].contains(&name));
+        for query in queries_of(name).iter().chain(&shared).chain(imports) {
             if let Err(error) = check(&mut sql, query).await {
                 errors.push(format!("{name}: {}: {error}", query.location));
             }

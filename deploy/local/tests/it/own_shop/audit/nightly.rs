@@ -56,6 +56,7 @@ const UNCHECKED: &[(&str, &str)] = &[
     (
         "a queue or a guard that is empty or idle in a settled shop",
         "balance_due commitment_backfill database_loss debt_check document_due hold_contact licence_key_receipt order_batch order_batch_item order_to_hold \
+         export_import export_import_part \
          outbox outbox_delivered outbox_forgotten outbox_parked outbox_sink payout_guard restored_order rewind_guard uncertain_receipt",
     ),
     (
