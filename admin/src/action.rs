@@ -36,6 +36,7 @@ use crate::{
     refusal,
     resource::Resource,
     session,
+    shopify_upload::Kind,
     stock_counts::{self, Count},
     templates::{self, problem_page},
     variants,
@@ -211,8 +212,8 @@ async fn execute(
         Err(refused) => return (None, Err(refused)),
     };
     if is_upload(request.headers()) {
-        let (uploaded, back) = if shopify::PATHS.contains(&path) {
-            let report = sender.import_export(path, request).await;
+        let (uploaded, back) = if let Some(kind) = Kind::of(path) {
+            let report = sender.preview_export(kind, request).await;
             (report, Some(SHOPIFY.to_owned()))
         } else {
             let next = sender.upload(path, request).await.map(Next::Link);

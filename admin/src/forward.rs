@@ -124,6 +124,7 @@ fn largest_body(path: &str) -> usize {
     let path = path.split('?').next().unwrap_or_default();
     match path.rsplit('/').next() {
         Some("file" | "import" | "pictures" | "logo" | "icon" | "banner") => MAX_UPLOAD_BYTES,
+        Some("customer-imports" | "order-imports") => MAX_UPLOAD_BYTES,
         Some("keys") => MAX_KEYS_BYTES,
         _ => MAX_BODY_BYTES,
     }
@@ -322,6 +323,18 @@ pub(crate) fn api_key(headers: &HeaderMap) -> Option<&str> {
     value.strip_prefix("Bearer ").map(str::trim)
 }
 
+/// The API key of a request, or else its session.
+pub(crate) fn secret(headers: &HeaderMap) -> Result<&str, ProblemResponse> {
+    match (api_key(headers), cookie::of(headers)) {
+        (Some(key), _) => Ok(key),
+        (None, Some(secret)) => {
+            cookie::require_same_origin(headers)?;
+            Ok(secret)
+        }
+        (None, None) => Err(ProblemType::Unauthenticated.into()),
+    }
+}
+
 /// Sends a request of the dashboard, or of a program with an API key, to the service that owns the
 /// path.
 pub(crate) async fn forward(
@@ -329,14 +342,7 @@ pub(crate) async fn forward(
     Context(context): Context,
     request: Request<Body>,
 ) -> Result<Response, ProblemResponse> {
-    let secret = match (api_key(request.headers()), cookie::of(request.headers())) {
-        (Some(key), _) => key.to_owned(),
-        (None, Some(secret)) => {
-            cookie::require_same_origin(request.headers())?;
-            secret.to_owned()
-        }
-        (None, None) => return Err(ProblemType::Unauthenticated.into()),
-    };
+    let secret = secret(request.headers())?.to_owned();
     let token = services.token(&context, request.headers(), &secret).await?;
     let path = request
         .uri()

@@ -49,6 +49,7 @@ mod refusal;
 mod relay;
 mod sales;
 mod session;
+mod shopify_upload;
 mod templates;
 mod variants;
 mod view;
@@ -120,6 +121,7 @@ fn routes() -> Router<Arc<Services>> {
         app.route(page.path, get(pages::show))
     });
     app.route("/do/{*path}", post(action::act))
+        .merge(shopify_upload::routes())
         .route(
             "/do/stock/{sku}/file",
             post(action::act).layer(DefaultBodyLimit::max(forward::MAX_FILE_BYTES)),

@@ -183,8 +183,8 @@ ingress:
   className: ""
   # With cert-manager: cert-manager.io/cluster-issuer: NAME
   annotations:
-    # Pictures have up to 15 MB, and ingress-nginx would refuse more than 1 MB
-    nginx.ingress.kubernetes.io/proxy-body-size: 16m
+    # Customer and order files have up to 256 MiB, and ingress-nginx would refuse more than 1 MB
+    nginx.ingress.kubernetes.io/proxy-body-size: 257m
     # The edges of a lost machine count as ready for 50 s. After this many seconds, instead of 5, ingress-nginx tries another one
     nginx.ingress.kubernetes.io/proxy-connect-timeout: "2"
 

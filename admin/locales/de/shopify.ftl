@@ -1,16 +1,30 @@
 ## shopify.html
 
 shopify-import = Aus Shopify importieren
-shopify-file = CSV-Datei, bis 15 MB
-shopify-customers-help = Öffnen Sie in Shopify „Kunden“ und klicken Sie auf „Exportieren“. Jeder Kunde erhält ein Konto mit Name, E-Mail-Adresse, Telefonnummer und Standardadresse. Es wird keine E-Mail gesendet, und bestehende Konten bleiben unverändert.
+shopify-file = CSV-, xlsx- oder ods-Datei, bis 256 MB
+shopify-customers-help = Öffnen Sie in Shopify „Kunden“ und klicken Sie auf „Exportieren“. Jeder Kunde erhält ein Konto mit Name, E-Mail-Adresse, Telefonnummer und Standardadresse. Es wird keine E-Mail gesendet. Vor dem Speichern sehen Sie, was sich ändern würde.
 shopify-orders-help = Öffnen Sie in Shopify „Bestellungen“ und klicken Sie auf „Exportieren“. Sie und Ihre Kunden können die Bestellungen dann ansehen, aber nicht ändern. Bestand, Rechnungen und Berichte bleiben unverändert, und es wird keine E-Mail gesendet.
-shopify-import-customers = Kunden importieren
-shopify-import-orders = Bestellungen importieren
 shopify-needs-permissions = Sie brauchen die Berechtigungen für Importe und für Kunden. Fragen Sie den Inhaber des Shops.
-shopify-large-file = die Datei ist größer als 15 MB; teilen Sie sie auf, und lassen Sie alle Zeilen einer Bestellung zusammen
+shopify-large-file = die Datei ist größer als 256 MB; teilen Sie sie auf, und lassen Sie alle Zeilen einer Bestellung zusammen
+shopify-recent = Dateien des letzten Tages
+shopify-unnamed-file = Datei ohne Namen
+shopify-state-uploading = Wird hochgeladen
+shopify-state-checking = Wird geprüft
+shopify-state-preview = Vorschau
+shopify-state-applying = Wird importiert
+shopify-state-done = Fertig
+shopify-state-failed = Fehlgeschlagen
 
 ## shopify_report.html
 
+shopify-import-customers = Kunden importieren
+shopify-import-orders = Bestellungen importieren
+shopify-uploaded = Hochgeladen von { $owner }, { $time }
+shopify-heading-uploading = Die Datei ist nicht vollständig hochgeladen
+shopify-heading-checking = Die Datei wird geprüft
+shopify-heading-preview = Das würde diese Datei ändern
+shopify-heading-applying = Die Datei wird importiert
+shopify-heading-failed = Der Import ist fehlgeschlagen
 shopify-customers-imported =
     { $count ->
         [one] 1 Kunde importiert
@@ -21,13 +35,32 @@ shopify-orders-imported =
         [one] 1 Bestellung importiert
        *[other] { $count } Bestellungen importiert
     }
-shopify-existing = Schon vorhanden und nicht geändert: { $count }
-shopify-failed = Nicht importiert: { $count }. Korrigieren Sie diese Zeilen, und importieren Sie die Datei noch einmal.
-shopify-row = Zeile { $row }
-shopify-more-errors = Die Liste zeigt nur die ersten Fehler.
+shopify-progress = Erledigte Zeilen: { $done } von { $rows }
+shopify-waiting = Der Shop liest die Datei oder beendet zuerst eine frühere.
+shopify-goes-on = Sie können diese Seite schließen. Die Arbeit geht weiter.
+shopify-stop = Anhalten
+shopify-stop-help = Was schon importiert ist, bleibt.
+shopify-discard = Datei verwerfen
+shopify-new = Neu
+shopify-updated = Korrigiert
+shopify-existing = Unverändert
+shopify-erased = Früher gelöscht
+shopify-failed = Nicht importiert
+shopify-dropped-columns = Diese Spalten enthalten Werte, die der Shop nicht speichert: { $columns }
+shopify-consent-proof = Ich kann nachweisen, dass diese Kunden in E-Mail-Werbung eingewilligt haben. In den Newsletter aufnehmen: { $count }
+shopify-consent-help = Wer sich hier abgemeldet hat, wird nicht aufgenommen. Ohne den Nachweis werden die Kunden importiert, aber nicht aufgenommen.
+shopify-errors = Zeilen, die nicht importiert werden
+shopify-errors-help = Korrigieren Sie diese Zeilen, und importieren Sie die ganze Datei noch einmal.
+shopify-remarks = Hinweise
+shopify-row = Zeile
+shopify-column = Spalte
+shopify-left-out-cell = Ausgelassen: diese Zelle
+shopify-left-out-address = Ausgelassen: die Adresse
+shopify-first-of = Die ersten { $count } von { $total }
 
 ## changes.html
 
+field-consent_proof = Nachweis der Einwilligung
 log-shopify-customers = hat Kunden aus Shopify importiert
 log-shopify-orders = hat Bestellungen aus Shopify importiert
 

@@ -1,16 +1,30 @@
 ## shopify.html
 
 shopify-import = Import from Shopify
-shopify-file = CSV file, up to 15 MB
-shopify-customers-help = In Shopify, go to Customers and click Export. Each customer gets an account with their name, email, phone number and default address. No email is sent, and existing accounts do not change.
+shopify-file = CSV, xlsx or ods file, up to 256 MB
+shopify-customers-help = In Shopify, go to Customers and click Export. Each customer gets an account with their name, email, phone number and default address. No email is sent. You see what would change before anything is saved.
 shopify-orders-help = In Shopify, go to Orders and click Export. The orders become read-only history for you and your customers. They do not affect inventory, invoices or reports, and no email is sent.
-shopify-import-customers = Import customers
-shopify-import-orders = Import orders
 shopify-needs-permissions = You need the permissions to import and to see customers. Ask the shop’s owner.
-shopify-large-file = the file is larger than 15 MB; split it into several, and keep all rows of an order together
+shopify-large-file = the file is larger than 256 MB; split it into several, and keep all rows of an order together
+shopify-recent = Files of the last day
+shopify-unnamed-file = File without a name
+shopify-state-uploading = Uploading
+shopify-state-checking = Checking
+shopify-state-preview = Preview
+shopify-state-applying = Importing
+shopify-state-done = Done
+shopify-state-failed = Failed
 
 ## shopify_report.html
 
+shopify-import-customers = Import customers
+shopify-import-orders = Import orders
+shopify-uploaded = Uploaded by { $owner }, { $time }
+shopify-heading-uploading = The upload is not complete
+shopify-heading-checking = Checking the file
+shopify-heading-preview = This file would change
+shopify-heading-applying = Importing the file
+shopify-heading-failed = The import failed
 shopify-customers-imported =
     { $count ->
         [one] 1 customer imported
@@ -21,13 +35,32 @@ shopify-orders-imported =
         [one] 1 order imported
        *[other] { $count } orders imported
     }
-shopify-existing = Already in this shop, and not changed: { $count }
-shopify-failed = Not imported: { $count }. Correct these rows, and import the file again.
-shopify-row = Row { $row }
-shopify-more-errors = The list shows only the first errors.
+shopify-progress = Rows done: { $done } of { $rows }
+shopify-waiting = The shop reads the file, or finishes an earlier one first.
+shopify-goes-on = You can close this page. The work goes on.
+shopify-stop = Stop
+shopify-stop-help = What is already imported stays.
+shopify-discard = Discard the file
+shopify-new = New
+shopify-updated = Corrected
+shopify-existing = Unchanged
+shopify-erased = Erased before
+shopify-failed = Not imported
+shopify-dropped-columns = These columns have values that the shop does not store: { $columns }
+shopify-consent-proof = I can prove that these customers agreed to email marketing. Add them to the newsletter: { $count }
+shopify-consent-help = Nobody who has unsubscribed here is added. Without the proof, the customers are imported and not added.
+shopify-errors = Rows that are not imported
+shopify-errors-help = Correct these rows, and import the whole file again.
+shopify-remarks = Remarks
+shopify-row = Row
+shopify-column = Column
+shopify-left-out-cell = Left out: this cell
+shopify-left-out-address = Left out: the address
+shopify-first-of = The first { $count } of { $total }
 
 ## changes.html
 
+field-consent_proof = Proof of consent
 log-shopify-customers = imported customers from Shopify
 log-shopify-orders = imported orders from Shopify
 

@@ -1,50 +1,59 @@
-//! Forwards an export of Shopify's customers or orders, and shows the report.
+//! Uploads an export of Shopify's customers or orders, and leads to its preview.
 
 use axum::{
     body::Body,
-    extract::{FromRequest, Multipart},
+    extract::{DefaultBodyLimit, FromRequest, Multipart},
 };
-use http::{HeaderMap, HeaderValue, Method, Request, header};
-use minijinja::context;
+use futures_util::StreamExt;
+use http::{Method, Request};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 
-use super::{Next, Refused, Sender, upload::read_file};
-use crate::{forward::MAX_UPLOAD_BYTES, i18n::t, resource::Resource, templates};
+use super::{Next, Refused, Sender};
+use crate::{
+    i18n::t,
+    resource::Resource,
+    shopify_upload::{Import, Kind, MAX_EXPORT_BYTES, Upload},
+};
 
-/// The admin APIs that take an export.
-pub(super) const PATHS: [&str; 2] = ["customers/import", "imported-orders/import"];
+/// So that the encoded name fits into a query.
+const MAX_NAME_CHARS: usize = 150;
 
-fn refused(kind: ProblemType, detail: String) -> Refused {
-    ProblemResponse::from(Problem::new(kind).detail(detail)).into()
+fn broken() -> Refused {
+    let problem = Problem::new(ProblemType::InvalidRequest).detail(t!("refused-broken-file"));
+    ProblemResponse::from(problem).into()
 }
 
 impl Sender<'_> {
-    pub(super) async fn import_export(
+    pub(super) async fn preview_export(
         &self,
-        path: &str,
-        request: Request<Body>,
+        kind: Kind,
+        mut request: Request<Body>,
     ) -> Result<Next, Refused> {
-        let broken = || refused(ProblemType::InvalidRequest, t!("refused-broken-file"));
+        // A file that is too large is read on, so that the browser shows the refusal.
+        DefaultBodyLimit::max(2 * MAX_EXPORT_BYTES).apply(&mut request);
+        let headers = request.headers().clone();
         let parts = Multipart::from_request(request, &()).await;
         let mut parts = parts.map_err(|_| broken())?;
         let part = parts.next_field().await.ok().flatten().ok_or_else(broken)?;
-        let file = read_file(part).await.map_err(|_| broken())?;
-        if file.len() > MAX_UPLOAD_BYTES {
-            return Err(refused(ProblemType::BodyTooLarge, t!("shopify-large-file")));
-        }
-        let csv = HeaderValue::from_static("text/csv");
-        let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, csv)]);
-        let answer = self.ask(&Method::POST, path, headers, file).await?;
+        let name = part.file_name().unwrap_or_default();
+        let name: String = name.chars().take(MAX_NAME_CHARS).collect();
+        let name = utf8_percent_encode(&name, NON_ALPHANUMERIC).to_string();
+        let target = format!("{}?file_name={name}", kind.imports);
+        let upload = Upload {
+            services: self.services,
+            context: self.context,
+            headers: &headers,
+            kind,
+        };
+        let file = part.map(Result::ok).boxed();
+        let answer = upload.send(&target, file).await?;
         if !answer.status.is_success() {
             let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
             return Err(Refused(answer.status, problem));
         }
-        let report = Resource::new(&Method::POST, path, &answer).to_value();
-        let content = context! { report, is_customers => path == PATHS[0] };
-        Ok(Next::Page(templates::render(
-            "shopify_report.html",
-            content,
-        )))
+        let import: Import = Resource::new(&Method::POST, kind.imports, &answer).parse()?;
+        Ok(Next::Link(format!("{}/{}", kind.page, import.id)))
     }
 }

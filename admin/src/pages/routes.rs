@@ -336,7 +336,27 @@ pub(crate) const ALL: &[Page] = &[
         &[],
     ),
     page(GUESTS, "guests.html", Some("buyers?{query}"), &[]),
-    page(SHOPIFY, "shopify.html", None, &[]),
+    page(
+        SHOPIFY,
+        "shopify.html",
+        None,
+        &[
+            ("customer_imports", "customer-imports"),
+            ("order_imports", "order-imports"),
+        ],
+    ),
+    page(
+        "/customers/imports/{id}",
+        "shopify_report.html",
+        Some("customer-imports/{id}"),
+        &[STAFF],
+    ),
+    page(
+        "/orders/imports/{id}",
+        "shopify_report.html",
+        Some("order-imports/{id}"),
+        &[STAFF],
+    ),
     page(CUSTOMER, "customer.html", Some("customers/{id}"), &[STAFF]),
     page(
         ACCOUNTING,

@@ -32,6 +32,7 @@ mod routes;
 mod sellers;
 mod setup;
 mod shop;
+mod shopify_files;
 mod stock_files;
 mod sub_orders;
 mod texts;

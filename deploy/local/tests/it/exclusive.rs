@@ -16,6 +16,7 @@ mod faults;
 mod flash_sale;
 mod foreign_objects;
 mod jobs;
+mod large_exports;
 mod links;
 mod live;
 mod month;

@@ -94,6 +94,31 @@ impl Dashboard {
         request.header("content-type", media_type).body(body).await
     }
 
+    /// Uploads an export of Shopify. Returns the path of its preview, and that page once it is ready.
+    pub(crate) async fn preview_export(&self, target: &str, export: &str) -> (String, String) {
+        let file = ("export.csv", "text/csv");
+        let sent = self.send_file("/customers/import", target, file, export.as_bytes());
+        let path = sent.await.expect(303).location().to_owned();
+        let preview = self.finished_export(&path).await;
+        (path, preview)
+    }
+
+    /// Confirms the preview at `path`, and returns the result.
+    pub(crate) async fn apply_export(&self, path: &str, typed: &[(&str, &str)]) -> String {
+        let import = path.replace("s/imports/", "-imports/");
+        self.submit_to(path, &format!("{import}/apply"), typed)
+            .await;
+        self.finished_export(path).await
+    }
+
+    async fn finished_export(&self, path: &str) -> String {
+        test_support::eventually("the end of an import's work", async || {
+            let page = self.page(path).await;
+            (!page.contains("The work goes on")).then_some(page)
+        })
+        .await
+    }
+
     /// Submits the form of a page that has these fields. Returns the next page.
     pub(crate) async fn submit(
         &self,

@@ -33,26 +33,39 @@ async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
         let export = export.replace("@example.org", &format!("@{domain}"));
         export.replace("\n#", &format!("\n#{tag}-"))
     };
-    let import = async |target: &str, export: &str| {
-        let file = ("export.csv", "text/csv");
-        let export = own(export);
-        let sent = dashboard.send_file("/customers/import", target, file, export.as_bytes());
-        sent.await.text
+    let import = async |target: &str, export: &str, typed: &[(&str, &str)]| {
+        let (page, _) = dashboard.preview_export(target, &own(export)).await;
+        dashboard.apply_export(&page, typed).await
     };
     let zoe = format!("zoe@{domain}");
     let number = format!("#{tag}-1001");
 
-    let report = import("/customers/import", ORDERS).await;
-    assert_has(&report, &["choose the customer export"]);
-    let report = import("/customers/import", CUSTOMERS).await;
+    let form = "/customers/import";
+    let wrong = dashboard.send_file(form, form, ("export.csv", "text/csv"), ORDERS.as_bytes());
+    assert_has(&wrong.await.text, &["choose the customer export"]);
+    let (page, preview) = dashboard.preview_export(form, &own(CUSTOMERS)).await;
+    assert_has(&preview, &["Default Address City", "Tax Exempt, Tags"]);
+    let account = format!("select account_id from contact where address = '{zoe}'");
+    assert_eq!(sql(&running, "accounts", &account), "");
+    assert_has(&dashboard.page(form).await, &["export.csv", "Preview"]);
+    let proof = [("has_consent_proof:flag", "true")];
+    assert_has(
+        &dashboard.apply_export(&page, &proof).await,
+        &["customers imported"],
+    );
+    until("the subscriber", async || {
+        dashboard.page("/newsletter.csv").await.contains(&zoe)
+    })
+    .await;
+
+    let misaddressed = ORDERS.replace("Zoe@", "somebody@");
+    let report = import("/imported-orders/import", &misaddressed, &[]).await;
     assert_has(
         &report,
-        &["customers imported", "Row 6", "Default Address City"],
+        &["3 orders imported", "Lineitem price", "is not a number"],
     );
-    let report = import("/imported-orders/import", ORDERS).await;
-    assert_has(&report, &["3 orders imported", "Row 7", "is not a number"]);
-    let report = import("/imported-orders/import", ORDERS).await;
-    assert_has(&report, &["0 orders imported", "not changed: 3"]);
+    let report = import("/imported-orders/import", ORDERS, &[]).await;
+    assert_has(&report, &["0 orders imported", "Corrected</dt><dd>1<"]);
     let mailbox = running.client(ProcessKind::Mailbox);
     assert_eq!(json!(inbox(&mailbox, &zoe).await), json!([]));
     let live = dashboard.page(&format!("/admin/v1/orders?q={zoe}")).await;
@@ -65,7 +78,6 @@ async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
     ] {
         assert_has(&dashboard.page(&search).await, &[&number, "$64.50"]);
     }
-    let account = format!("select account_id from contact where address = '{zoe}'");
     let account = sql(&running, "accounts", &account);
     let customer = dashboard.page(&format!("/customers/{account}")).await;
     assert_has(&customer, &["1 Harbor St", &number]);
@@ -108,7 +120,7 @@ async fn customers_find_their_address_and_their_orders_until_they_are_erased() {
         page.contains("Personal data erased")
     })
     .await;
-    import("/imported-orders/import", ORDERS).await;
+    import("/imported-orders/import", ORDERS, &[]).await;
     let erased = dashboard
         .page(&format!("/admin/v1/imported-orders?q={tag}-1001"))
         .await;
