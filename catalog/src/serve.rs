@@ -127,6 +127,12 @@ pub async fn serve(
             catalog_reviews::verify_purchases,
         );
         jobs.start(
+            "kinds",
+            "a variant whose type has changed keeps the stock of its old type",
+            &(pool.clone(), orders.clone(), leadership.wakeups().clone()),
+            catalog_products::kinds::run,
+        );
+        jobs.start(
             "price-rules",
             "pages use the last known rules for prices",
             &(pool.clone(), orders, leadership.clone()),

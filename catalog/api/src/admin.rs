@@ -151,8 +151,8 @@ pub struct VariantFields {
     pub barcode: Option<String>,
     #[serde(skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
-    /// Most units that the shop sells before it has them. `null`: no limit. Counted goods and
-    /// licence keys have none.
+    /// Most units that the shop sells before it has them. Counted goods and licence keys have none.
+    /// `on_order` with `null` is untracked, and with 4294967295 has unlimited backorders.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub in_advance: Option<u32>,
     /// Working days from the order until backordered units are ready. Only for `on_order`.

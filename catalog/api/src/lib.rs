@@ -42,7 +42,7 @@ pub use seller::{
     SellerNotice, SellerPause, SellerRecord, SellerState,
 };
 pub use shop::{MenuLink, OwnPage, ShopProfile, SitemapPart, SitemapProduct, Texts, UNNAMED};
-pub use supply::Supply;
+pub use supply::{KindChange, Supply, UNLIMITED_BACKORDERS};
 
 /// A drill begins the handles of its products like this.
 pub const TEST_HANDLE_PREFIX: &str = "chaos-drill-";
@@ -105,6 +105,7 @@ pub mod paths {
         pub const NAMES: &str = "/admin/v1/products/names";
         pub const TAGS: &str = "/admin/v1/products/tags";
         pub const VARIANTS: &str = "/admin/v1/products/variants";
+        pub const SUPPLY: &str = "/admin/v1/products/{id}/supply";
         pub const IMPORT: &str = "/admin/v1/products/import";
         pub const IMPORT_COLUMNS: &str = "/admin/v1/products/import/columns";
         pub const APPLY_IMPORT: &str = "/admin/v1/products/import/apply";

@@ -84,6 +84,10 @@ storefront_types::declare_messages! {
         "the shop cannot store the SKU {old}, so this one gets {new}. The search finds both";
     duplicate_sku_replaced(old, new) =
         "several variants have the SKU {old}, so this one gets {new}. The search finds both";
+    shared_units_counted_once(sku) =
+        "the units of {sku} count only for the first variant with this SKU; enter the stock of this one after the import";
+    possible_copy() =
+        "another product of the shop sells the same SKUs, so this one becomes a draft; publish it unless it is a copy";
     sku_of_other_product(owner, sku) =
         "the product {owner:?} already sells {sku}; give each product SKUs of its own";
     sku_repeated_in_file(sku) =
@@ -110,6 +114,16 @@ storefront_types::declare_messages! {
     variation_disabled() = "the variation is switched off, so the shop leaves out its price";
     shared_stock(count) =
         "the variations share {count} units, and this shop counts each one on its own. Enter their stock after the import";
+    now_tracked(sku) =
+        "{sku} is untracked, and the file limits it, so it becomes tracked inventory; set its stock after the import";
+    units_without_effect(sku) =
+        "{sku} is untracked or digital, so its quantity does not limit sales; change its type to track it";
+    sold_out_with_units(units) = "the file calls the variant sold out, so its {units} units are left out";
+    cell_skipped(column, reason) = "the cell in the column {column:?} is left out: {reason}";
+    variant_in_doubt(sku) =
+        "the price, tax or stock of its product is in doubt, so the new variant {sku} has no price; check it, and enter one";
+    draft_in_doubt() =
+        "its price, tax, stock or status is in doubt, so the product is not published; check it, and publish it";
     failed_formula(error) = "{error} is a formula that failed in the spreadsheet; write the value";
     invalid_product_id() as invalid_id = "a product id is a UUID";
     invalid_review_id() as invalid_id = "the id of a review is a UUID";
@@ -152,6 +166,8 @@ storefront_types::declare_messages! {
     priced_variant_required() = "a published product needs a variant with a price";
     publication_time_required() = "a scheduled product needs the time of its publication";
     variant_sku_repeated() = "each variant needs its own SKU";
+    digital_supply_fixed() = "digital goods have no parcel and no backorders; change the type of the variant first";
+    backorders_need_tracking() = "only tracked inventory has backorders; also send `tracked` and `backorders`";
     too_many_option_names(max) as too_many = "use at most {max} names";
     invalid_translated_text() = "use languages such as en, and texts of 1 to 2,000 characters";
     invalid_page_language() as invalid_language_tag = "use languages such as en";

@@ -234,7 +234,7 @@ pub fn pictured_option(variants: &[(&[VariantOption], Option<&str>)]) -> Option<
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct VariantStock {
     pub available: u64,
-    /// No unit is in stock, and the shop sells them in advance.
+    /// No unit is in stock, and the shop backorders them or makes them to order.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub made_later: bool,
     #[serde(with = "time::serde::rfc3339")]

@@ -1,6 +1,10 @@
 use serde::{Deserialize, Serialize};
-use storefront_types::enum_names;
+use storefront_types::{Sku, enum_names};
 use utoipa::ToSchema;
+
+/// The backorder limit of tracked inventory that may be backordered without a limit. `on_order` without
+/// any limit is untracked.
+pub const UNLIMITED_BACKORDERS: u32 = u32::MAX;
 
 /// How the shop gets the goods that it sells.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -9,7 +13,8 @@ pub enum Supply {
     /// The shop sells the units that it has.
     #[default]
     Counted,
-    /// The shop makes or orders the goods after the sale.
+    /// The shop also sells units that it does not have: backorders up to a limit, or any number of
+    /// untracked goods.
     OnOrder,
     /// A file that the buyer downloads.
     Download,
@@ -42,5 +47,24 @@ impl Supply {
     /// it has.
     pub fn is_sold_in_advance(self) -> bool {
         matches!(self, Self::OnOrder | Self::Download | Self::GiftCard)
+    }
+}
+
+/// Tells `orders` the kind of goods that a SKU is on sale as, so that it ends the stock of other kinds.
+/// The answer is `204`, or `202` while the catalog has to repeat it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct KindChange {
+    pub sku: Sku,
+    /// `counted` stands for all goods that are not digital.
+    pub supply: Supply,
+}
+
+impl KindChange {
+    /// `POST` at `orders`. Internal.
+    pub const PATH: &'static str = "/internal/v1/kind-changes";
+
+    pub fn new(sku: Sku, supply: Supply) -> Self {
+        Self { sku, supply }
     }
 }

@@ -9,6 +9,7 @@ mod fields;
 mod names;
 mod routes;
 mod shop;
+mod supply;
 mod variants;
 
 pub use routes::{Editor, staff_routes};

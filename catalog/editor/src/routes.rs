@@ -82,6 +82,7 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(names::find_names))
         .routes(routes!(names::list_tags))
         .routes(routes!(variants::list_variants))
+        .routes(routes!(crate::supply::show, crate::supply::change))
         .routes(routes!(batch::batch))
         .routes(routes!(categories::list, categories::create))
         .routes(routes!(categories::change))

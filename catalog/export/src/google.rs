@@ -8,7 +8,7 @@ mod prices;
 use std::{io::Write, time::Duration};
 
 use anyhow::Context;
-use catalog_api::{Contents, ContentsUnit, ProductState, Supply, feed_id};
+use catalog_api::{Contents, ContentsUnit, ProductState, feed_id};
 use catalog_products::record::{ProductRecord, VariantRecord};
 pub use chunks::{FeedState, routes};
 pub(crate) use language::Language;
@@ -147,7 +147,7 @@ impl<W: Write> Writer<W> {
         });
         let units = stock.and_then(|stock| stock.get(&variant.sku));
         let is_backorder = is_available
-            && variant.supply == Supply::OnOrder
+            && variant.may_ship_later()
             && units.is_some_and(|units| units.in_stock == 0);
         let money = |price: Money| format!("{} {}", decimal(price), price.currency());
         // With a former price, Google calls the current one the sale price.

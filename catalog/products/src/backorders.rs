@@ -33,7 +33,7 @@ const BATCH_SIZE: i64 = 1_000;
 /// Where goods leave from that never had stock. Once they arrive somewhere, they leave from there.
 const MADE_LATER: &str = "made-to-order";
 
-/// Where goods leave from that need no parcel. `orders` also keeps coupons there.
+/// Where digital goods leave from. `orders` also keeps coupons there.
 const VIRTUAL: &str = "virtual";
 
 /// The units that the shop may sell before it has them.

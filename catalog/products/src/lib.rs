@@ -7,6 +7,7 @@ pub mod database;
 pub mod extras;
 pub mod hash;
 pub mod html;
+pub mod kinds;
 pub mod leadership;
 pub mod option_translations;
 pub mod output;

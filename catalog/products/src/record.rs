@@ -74,7 +74,8 @@ pub struct VariantRecord {
     pub barcode: Option<String>,
     #[serde(default, skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
-    /// Most units that the shop sells before it has them. `None`: no limit.
+    /// Most units that the shop sells before it has them. `None`: no limit, and no tracking. Released
+    /// versions read the same three facts from it, `supply` and `no_shipping`.
     #[serde(
         rename = "in_advance",
         default,
@@ -147,11 +148,45 @@ impl VariantRecord {
         !self.supply.is_digital() && !self.no_shipping
     }
 
+    /// Returns whether the shop counts its units.
+    pub fn is_tracked(&self) -> bool {
+        !self.supply.is_sold_in_advance() || self.backorder_limit.is_some()
+    }
+
+    pub fn allows_backorders(&self) -> bool {
+        self.supply == Supply::OnOrder && self.is_tracked()
+    }
+
+    /// Returns whether shoppers may have to wait for it. Untracked goods with a lead time are made to
+    /// order, and the others are simply available.
+    pub fn may_ship_later(&self) -> bool {
+        self.allows_backorders() || self.backorder_days.is_some()
+    }
+
+    /// Returns whether it can sell out.
+    pub fn has_limit(&self) -> bool {
+        self.is_tracked() && self.backorder_limit != Some(catalog_api::UNLIMITED_BACKORDERS)
+    }
+
+    /// Makes it goods that are not digital. Backorders keep their limit.
+    pub fn set_tracking(&mut self, is_tracked: bool, allows_backorders: bool) {
+        let limit = self.backorder_limit.filter(|_| self.allows_backorders());
+        let limit = limit.unwrap_or(catalog_api::UNLIMITED_BACKORDERS);
+        (self.supply, self.backorder_limit) = match (is_tracked, allows_backorders) {
+            (false, _) => (Supply::OnOrder, None),
+            (true, false) => (Supply::Counted, None),
+            (true, true) => (Supply::OnOrder, Some(limit)),
+        };
+    }
+
     /// Clears the fields that have no meaning for its kind of goods. A patch or a file that only
     /// changes the kind leaves them behind.
     pub fn fit_to_supply(&mut self) {
         self.backorder_limit
             .take_if(|_| !self.supply.is_sold_in_advance());
+        self.backorder_limit.take_if(|limit| {
+            self.supply.is_digital() && *limit == catalog_api::UNLIMITED_BACKORDERS
+        });
         self.backorder_days
             .take_if(|_| self.supply != Supply::OnOrder);
         self.no_shipping &= !self.supply.is_digital();

@@ -348,8 +348,14 @@ pub async fn sellers<'a>(
 
 /// Gives up the SKUs that products sold until now.
 pub async fn release_skus(sql: &mut PgConnection, products: &[Uuid]) -> Result<(), sqlx::Error> {
-    let release = "delete from sku_for_sale where product_id = any($1) and sku in
-         (select variant ->> 'sku' from product, jsonb_array_elements(content -> 'variants') as variant where id = any($1))";
+    // Digital goods that an earlier release put on sale have no `sku_kind` yet.
+    let release = "with stored as (
+             select variant ->> 'sku' as sku, variant ->> 'supply' as supply
+             from product, jsonb_array_elements(content -> 'variants') as variant where id = any($1)),
+         released as (delete from sku_for_sale where product_id = any($1) and sku in (select sku from stored) returning sku)
+         insert into sku_kind (sku, supply, is_due) select sku, supply, false from stored
+         where supply in ('download', 'licence_key', 'gift_card') and sku in (select sku from released)
+         order by sku on conflict do nothing";
     sqlx::query(release)
         .bind(products)
         .execute(sql)
@@ -401,6 +407,7 @@ async fn claim_skus(
         }
     }
     backorders::store_limits(sql, products.iter().map(|(_, record)| *record)).await?;
+    crate::kinds::store(sql, products.iter().map(|(_, record)| *record)).await?;
     let mut taken = vec![Vec::new(); products.len()];
     // For one product, the round trips of a savepoint cost more than they save.
     if products.len() > 1 && insert_free_skus(sql, &skus, &owners).await? {

@@ -22,6 +22,7 @@ pub struct Due {
     pub has_imports: bool,
     pub has_images: bool,
     pub(crate) has_backorders: bool,
+    pub(crate) has_kinds: bool,
     /// Changes with each write to a setting.
     pub settings: String,
     /// Changes with each write to a seller.
@@ -38,6 +39,7 @@ impl Due {
                  exists (select from product_import where state in ('checking', 'applying')) as has_imports,
                  coalesce((select min(due_at) from picture_copy) <= now(), false) as has_images,
                  (select min(sku) from in_advance where given is distinct from units) is not null as has_backorders,
+                 coalesce((select min(leased_until) from sku_kind where is_due) <= now(), false) as has_kinds,
                  (select coalesce(string_agg(name || ' ' || xmin::text, ' ' order by name), '') from search_setting) as settings,
                  (select coalesce(sum(version), 0)::bigint from seller) as sellers",
         );

@@ -217,7 +217,7 @@ fn variant(
     let reduction = Reduction::of(&variant, price, reader.price_rules);
     // Edges know whether the shop has some of the units already.
     let stock = stock.of_variant(&variant.sku).map(|stock| VariantStock {
-        made_later: variant.supply.is_sold_in_advance() && stock.available > 0,
+        made_later: variant.may_ship_later() && stock.available > 0,
         ..stock
     });
     Some(Variant {
@@ -302,7 +302,11 @@ pub(crate) fn quote(
         discountable: content.is_discountable(variant),
         seller: sellers.name_for(content),
         owner: content.owner.clone(),
-        supply: variant.supply,
+        // To a cart and an order, untracked goods are in stock.
+        supply: match variant.supply {
+            Supply::OnOrder if !variant.may_ship_later() => Supply::Counted,
+            supply => supply,
+        },
         no_shipping: variant.no_shipping,
         no_withdrawal: content.no_withdrawal,
     };

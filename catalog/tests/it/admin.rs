@@ -675,8 +675,9 @@ async fn deep_html_is_refused_at_every_entrance() {
         format!("Handle,Title,Body (HTML),Price\na,A,{deep},5\nb,B{deep},,5\nc,C,<p>Fine,5\n");
     std::fs::write(&file, rows).unwrap();
     let report = report(&database.import(file.path(), &[]));
-    assert_eq!(report["new"], 1, "{report}");
-    assert_eq!(report["refused"][0]["column"], "Body (HTML)");
-    assert!(report["refused"][0].to_string().contains("close its tags"));
-    assert_eq!(report["refused"][1]["column"], "Title");
+    assert_eq!(report["new"], 2, "{report}");
+    let skipped = &report["remarks"][0]["message"]["params"];
+    assert_eq!(skipped["column"], "Body (HTML)");
+    assert!(skipped["reason"].to_string().contains("close its tags"));
+    assert_eq!(report["refused"][0]["column"], "Title");
 }

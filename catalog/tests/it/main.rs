@@ -25,5 +25,6 @@ mod search;
 mod sellers;
 mod serving;
 mod setup;
+mod supply;
 mod wakeups;
 mod without_postgresql;

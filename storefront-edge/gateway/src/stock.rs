@@ -86,7 +86,11 @@ impl LiveStock {
         let known = self.as_of().zip(self.table.get(sku));
         let known = known.map(|(as_of, level)| VariantStock {
             available: level.available(),
-            made_later: level.is_made_later(),
+            made_later: match level.is_untracked() {
+                // Only the catalog knows whether such goods are made to order.
+                true => level.is_made_later() && from_catalog.is_some_and(|stock| stock.made_later),
+                false => level.is_made_later(),
+            },
             as_of,
         });
         newest(known, from_catalog, self.is_current(now))

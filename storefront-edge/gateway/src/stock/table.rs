@@ -41,6 +41,11 @@ impl Level {
         self.units >> 1
     }
 
+    /// Untracked goods have the highest limit, less the units that are sold and not shipped.
+    pub(super) fn is_untracked(self) -> bool {
+        self.available() > inventory_api::MAX_IN_ADVANCE / 2
+    }
+
     /// Returns whether the shop sells units that it does not have yet, and no others.
     pub(super) fn is_made_later(self) -> bool {
         self.available() > 0 && self.units & 1 == 0
