@@ -88,6 +88,10 @@ storefront_types::declare_messages! {
     committed_units_not_counted(units, sku, location) =
         "{units} sold units of {sku} still wait at {location}, and `on_hand` excludes them. If you counted the shelf, send the number as `shelf`";
     stock_of_keys() = "the stock of licence keys is the number of unused keys; add keys instead";
+    count_of_untracked(sku) =
+        "{sku} is untracked, so the shop sells any number; track its inventory to sell only the counted units";
+    keys_of_other_kind(sku) = "{sku} is not sold as a licence key; change the type of the variant first";
+    virtual_location() = "`virtual` is reserved for digital goods; choose another location";
     location_not_empty(location, sku) =
         "{location} still has or expects units of {sku}; move its stock, its orders and its deliveries first";
     stale_count() =

@@ -11,6 +11,7 @@ mod documents;
 mod internal;
 mod jobs;
 mod redaction;
+mod return_location;
 mod routes;
 mod shopper;
 mod staff;

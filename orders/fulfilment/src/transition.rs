@@ -27,6 +27,7 @@ pub(crate) async fn carry_out(
     request: &TransitionRequest,
 ) -> Result<OrderAggregate, ProblemResponse> {
     Box::pin(app.check_arrived(request)).await?;
+    Box::pin(app.check_return_locations(request)).await?;
     let uncovered = Box::pin(cancelled_first(app, request)).await?;
     let mut done = app.states.transition_uncovered(request, &uncovered).await;
     if matches!(done, Err(TransitionError::NotFound))

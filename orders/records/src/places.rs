@@ -4,6 +4,9 @@
 use orders_outbox::UnitsAt;
 use storefront_types::{LocationId, Sku};
 
+/// Stands for the location of goods that have never had stock. The catalog names it.
+pub const PLACEHOLDER: &str = "made-to-order";
+
 /// Units at a location.
 pub type Allocation = (LocationId, u32);
 

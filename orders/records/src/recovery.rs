@@ -12,3 +12,4 @@ pub(crate) mod refund;
 pub(crate) mod replay;
 pub(crate) mod rewind;
 pub(crate) mod unpaid;
+mod void_restocks;

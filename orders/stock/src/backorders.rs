@@ -9,6 +9,7 @@ use storefront_service::background_context;
 use storefront_types::{CommandId, LocationId, MAX_PAGE_LIMIT, OrderId, Sku};
 
 use crate::{
+    debts::has_debt,
     shelf::{OPTIONAL_READ_TIMEOUT, Shelf, ShelfReader},
     uncovered::Wanted,
 };
@@ -54,7 +55,7 @@ fn served(
 }
 
 impl ShelfReader {
-    /// The shelf before a receipt at `location`, if other locations have backorders.
+    /// Settles debts before a receipt at `location`. Returns the shelf if it had any.
     pub(crate) async fn before_receipt(&self, sku: &Sku, location: &LocationId) -> Option<Shelf> {
         let context = background_context();
         let stock = self
@@ -63,10 +64,10 @@ impl ShelfReader {
         let stock = tokio::time::timeout(OPTIONAL_READ_TIMEOUT, stock)
             .await
             .ok()?;
-        if !has_backorders_elsewhere(&stock.ok()??, location) {
+        if !stock.ok()??.locations.iter().any(has_debt) {
             return None;
         }
-        let read = Box::pin(self.read(std::slice::from_ref(sku))).await;
+        let read = Box::pin(self.settle_debts(std::slice::from_ref(sku))).await;
         let read = read
             .inspect_err(|error| tracing::warn!(%error, %sku, "backorders keep their location"));
         let mut shelf = read.ok()?.by_sku.remove(sku)?;

@@ -4,17 +4,14 @@ use std::time::Duration;
 
 use catalog_api::Supply;
 use inventory_api::{
-    BatchRequest, CommandRequest, CorrectRequest, Correction, CountRequest, MAX_BATCH_COMMANDS,
-    OutcomeCode, StockAt,
+    BatchRequest, CommandRequest, CorrectRequest, Correction, CountRequest, OutcomeCode,
 };
 use orders_api::messages;
 use orders_http::{failed, inventory_refused};
-use orders_pricing::virtual_location;
 use storefront_service::{ProblemResponse, background_context};
 use storefront_types::{CommandId, LocationId, Message, Sku};
-use uuid::Uuid;
 
-use crate::{app::App, shelf::Shelf};
+use crate::{app::App, debts::is_untracked, shelf::Shelf};
 
 /// A restock takes some milliseconds, and waits a second if another instance has to do it.
 pub(crate) const ATTEMPTS: u32 = 12;
@@ -148,7 +145,7 @@ impl App {
         open: Vec<(&Count, &mut Counted)>,
     ) -> Result<(), ProblemResponse> {
         let skus: Vec<Sku> = open.iter().map(|(count, _)| count.sku.clone()).collect();
-        let shelves = self.shelves().read(&skus).await;
+        let shelves = Box::pin(self.shelves().settle_debts(&skus)).await;
         let mut shelves = shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
         let all = shelves.by_sku.values_mut().collect();
         self.shelves().find_backorders(all, location).await;
@@ -178,6 +175,9 @@ impl App {
             let committed = shelf.committed(location);
             let warns = measure == Measure::OnHand && committed > 0;
             *result = match outcome.outcome {
+                OutcomeCode::Ok if is_untracked(&shelf.stock) => Counted::Done {
+                    warning: Some(messages::count_of_untracked(&count.sku)),
+                },
                 OutcomeCode::Ok => Counted::Done {
                     warning: warns.then(|| {
                         messages::committed_units_not_counted(committed, &count.sku, location)
@@ -210,50 +210,5 @@ impl App {
             }
         }
         found
-    }
-
-    /// Removes what a SKU of licence keys has from its time as another kind of goods: units, which are no
-    /// keys, and backorders, which would swallow new keys.
-    pub(crate) async fn clear_other_stock(&self, sku: &Sku) -> Result<(), ProblemResponse> {
-        let context = background_context();
-        // Checkouts sell only keys anyway, and the next keys repeat this.
-        let Ok(read) = self
-            .inventory
-            .shelves(&context, std::slice::from_ref(sku))
-            .await
-        else {
-            return Ok(());
-        };
-        let levels = read.items.into_iter().flat_map(|item| item.stock.locations);
-        let correct = |at: StockAt| {
-            let correction = match (at.missing, at.on_hand) {
-                (units @ 1.., _) => Correction::WriteOff { units },
-                (0, 1..) if Some(&at.location) != virtual_location().as_ref() => {
-                    Correction::OnHand {
-                        units: 0,
-                        expected: None,
-                    }
-                }
-                _ => return None,
-            };
-            Some(CommandRequest::Correct(CorrectRequest {
-                id: CommandId::new(Uuid::new_v4()),
-                sku: sku.clone(),
-                location: at.location,
-                correction,
-            }))
-        };
-        let commands: Vec<_> = levels
-            .filter_map(correct)
-            .take(MAX_BATCH_COMMANDS)
-            .collect();
-        if read.can_correct && !commands.is_empty() {
-            let cleared = self
-                .inventory
-                .batch(&context, &BatchRequest { commands })
-                .await;
-            cleared.map_err(inventory_refused)?;
-        }
-        Ok(())
     }
 }

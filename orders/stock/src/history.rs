@@ -3,30 +3,19 @@
 
 pub(crate) mod replay;
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    time::Duration,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
-use inventory_api::{InventoryClient, Movement, MovementsRequest, Stock, StockPage};
+use inventory_api::{InventoryClient, Movement, MovementsRequest, Stock};
 use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::{is_redemption, virtual_location};
+use orders_records::places::PLACEHOLDER;
 use serde::Serialize;
 use serde_json::json;
 use sqlx::{PgConnection, Row, postgres::PgRow, types::Json};
-use storefront_service::{
-    Staff,
-    audit::record_change,
-    background_context,
-    jobs::{Job, skip_failed},
-};
-use storefront_types::{INVENTORY_TEST_PREFIX, MAX_PAGE_LIMIT, Page, Sku};
+use storefront_service::{Staff, audit::record_change, background_context, jobs::skip_failed};
+use storefront_types::{INVENTORY_TEST_PREFIX, Page, Sku};
 use utoipa::ToSchema;
 use uuid::Uuid;
-
-/// Pause between two pages of SKUs. Three million SKUs take about nine hours, well within the two
-/// days that the inventory remembers.
-const PAUSE: Duration = Duration::from_secs(2);
 
 /// Shops have some, and chains some hundred. A list of more would help nobody.
 const MAX_LOCATIONS: i64 = 1_000;
@@ -75,32 +64,14 @@ pub struct StockHistory {
 }
 
 impl StockHistory {
-    /// Copies the history of one page of SKUs after the other. Never ends.
-    pub(crate) async fn follow(self, job: Job) {
-        let mut cursor = None;
-        loop {
-            job.pause(PAUSE).await;
-            cursor = job
-                .note(self.copy_page(cursor.as_deref()).await)
-                .unwrap_or(cursor);
-        }
-    }
-
-    /// Returns where the next page begins.
-    async fn copy_page(&self, cursor: Option<&str>) -> anyhow::Result<Option<String>> {
-        let StockPage {
-            items, next_cursor, ..
-        } = self
-            .inventory
-            .stock_page(&background_context(), MAX_PAGE_LIMIT, cursor)
-            .await?;
-        skip_failed("reorder points", self.remember(&items).await);
-        if self.copy(&items).await.is_err() {
-            for stock in &items {
+    /// Skips and reports the SKUs whose history cannot be copied.
+    pub(crate) async fn copy_page(&self, stocks: &[Stock]) {
+        skip_failed("reorder points", self.remember(stocks).await);
+        if self.copy(stocks).await.is_err() {
+            for stock in stocks {
                 skip_failed(&stock.sku, self.copy(std::slice::from_ref(stock)).await);
             }
         }
-        Ok(next_cursor)
     }
 
     /// Remembers where there is stock, and how far it is from the reorder points.
@@ -109,6 +80,7 @@ impl StockHistory {
         let places = goods.flat_map(|stock| &stock.locations);
         // Nobody sends a parcel there.
         let places = places.filter(|at| Some(&at.location) != virtual_location().as_ref());
+        let places = places.filter(|at| at.on_hand > 0 || at.location.as_str() != PLACEHOLDER);
         let stocked = places.clone().filter(|at| at.on_hand > 0);
         let stocked: BTreeSet<&str> = stocked.map(|at| at.location.as_str()).collect();
         let names: BTreeSet<&str> = places.map(|at| at.location.as_str()).collect();

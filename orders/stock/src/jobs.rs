@@ -5,7 +5,7 @@ use storefront_service::jobs::Jobs;
 
 use crate::{
     app::App, commitments, coupons::run_coupon_stock, digital::Provider,
-    gift_cards::run_gift_cards, history::StockHistory, incoming::Receipts,
+    gift_cards::run_gift_cards, incoming::Receipts, sweep,
 };
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App) {
@@ -54,7 +54,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
     jobs.start_beside_primary(
         "stock-history",
         "the stock history is not current",
-        &app.stock,
-        low_priority(StockHistory::follow),
+        app,
+        low_priority(sweep::run),
     );
 }

@@ -1,14 +1,16 @@
-//! Asks before a misspelt location becomes a new one. The inventory accepts every name.
+//! Checks the location that a command names, and asks before a misspelt one becomes a new one. The
+//! inventory accepts every name.
 
 use inventory_api::Consistency;
 use orders_api::messages;
 use orders_http::calling_seller;
-use orders_pricing::is_redemption;
+use orders_pricing::{is_redemption, virtual_location};
+use orders_records::places::PLACEHOLDER;
 use storefront_service::{ProblemResponse, background_context, invalid_field};
 use storefront_types::{LocationId, Message, Sku};
 use texts::lookup::{self, Found};
 
-use crate::app::App;
+use crate::{debts::is_virtual, history::StockHistory};
 
 /// SKUs that show where a new shop has its stock.
 const FIRST: u32 = 50;
@@ -47,7 +49,7 @@ fn question(
     Some((reason, like.into_iter().map(str::to_owned).collect()))
 }
 
-impl App {
+impl StockHistory {
     /// Refuses an unknown location with a question. `is_new` in the same request answers it.
     pub(crate) async fn check_location(
         &self,
@@ -56,12 +58,49 @@ impl App {
         location: &LocationId,
         is_new: Option<bool>,
     ) -> Result<(), ProblemResponse> {
-        if let Some(seller) = calling_seller() {
-            return confirmed(field, location, &self.locations_of(&seller).await, is_new);
-        }
-        let mut known = self.stock.locations().await.unwrap_or_default();
-        if known.iter().any(|name| name == location.as_str()) || is_new == Some(true) {
+        let Some((reason, like)) = self.question_about(field, sku, location, is_new).await? else {
             return Ok(());
+        };
+        let ProblemResponse(problem) = invalid_field(field, reason);
+        Err(problem
+            .member("like", like)
+            .member("confirm", "is_new")
+            .into())
+    }
+
+    /// Refuses an unknown location, for a command that cannot add one.
+    pub async fn check_known_location(
+        &self,
+        field: &str,
+        sku: &Sku,
+        location: &LocationId,
+    ) -> Result<(), ProblemResponse> {
+        match self
+            .question_about(field, Some(sku), location, Some(false))
+            .await?
+        {
+            Some((reason, _)) => Err(invalid_field(field, reason)),
+            None => Ok(()),
+        }
+    }
+
+    async fn question_about(
+        &self,
+        field: &str,
+        sku: Option<&Sku>,
+        location: &LocationId,
+        is_new: Option<bool>,
+    ) -> Result<Option<(Message, Vec<String>)>, ProblemResponse> {
+        if Some(location) == virtual_location().as_ref() {
+            return Err(invalid_field(field, messages::virtual_location()));
+        }
+        if let Some(seller) = calling_seller() {
+            let known = self.locations_of(&seller).await;
+            return Ok(question(location.as_str(), &known, is_new));
+        }
+        let mut known = self.locations().await.unwrap_or_default();
+        if known.iter().any(|name| name == location.as_str()) || is_new == Some(true) {
+            return Ok(None);
         }
         // The list follows the inventory with some seconds' delay.
         let context = background_context();
@@ -78,29 +117,15 @@ impl App {
         let stocks = stocks.chain(first.map(|page| page.items).unwrap_or_default());
         let goods = stocks.filter(|stock| !is_redemption(&stock.sku));
         known.extend(goods.flat_map(|stock| {
-            let places = stock.locations.into_iter();
+            let places = stock.locations.into_iter().filter(|at| !is_virtual(at));
             places.map(|at| at.location.as_str().to_owned())
         }));
         known.sort_unstable();
         known.dedup();
-        confirmed(field, location, &known, is_new)
+        // The placeholder of goods without stock does not make the first location a second one.
+        known.retain(|name| name != PLACEHOLDER || name == location.as_str());
+        Ok(question(location.as_str(), &known, is_new))
     }
-}
-
-fn confirmed(
-    field: &str,
-    location: &LocationId,
-    known: &[String],
-    is_new: Option<bool>,
-) -> Result<(), ProblemResponse> {
-    let Some((reason, like)) = question(location.as_str(), known, is_new) else {
-        return Ok(());
-    };
-    let ProblemResponse(problem) = invalid_field(field, reason);
-    Err(problem
-        .member("like", like)
-        .member("confirm", "is_new")
-        .into())
 }
 
 #[cfg(test)]

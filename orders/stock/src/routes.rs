@@ -7,12 +7,17 @@ mod gift_card_totals;
 mod gift_cards;
 mod held;
 mod incoming;
+mod kinds;
 mod levels;
 mod locations;
 
 use std::sync::Arc;
 
-use axum::{Router, routing::get};
+use axum::{
+    Router,
+    routing::{get, post},
+};
+use catalog_api::KindChange;
 use orders_api::paths;
 use orders_http::Routes;
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -41,7 +46,9 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(digital::add_keys))
         .routes(routes!(digital::upload))
         .routes(routes!(held::held));
-    let internal = Router::new().route(paths::DOWNLOAD, get(digital::chunk));
+    let internal = Router::new()
+        .route(paths::DOWNLOAD, get(digital::chunk))
+        .route(KindChange::PATH, post(kinds::change));
     Routes {
         staff,
         internal,

@@ -5,12 +5,12 @@ use orders_http::inventory_refused;
 use storefront_service::{ProblemResponse, background_context};
 use storefront_types::SellerId;
 
-use crate::app::App;
+use crate::history::StockHistory;
 
 /// SKUs that show where a seller has its stock.
 const SAMPLE: u32 = 200;
 
-impl App {
+impl StockHistory {
     /// Returns a page of a seller's goods, and where the next one begins.
     pub(crate) async fn page_of_seller(
         &self,

@@ -12,7 +12,7 @@ use storefront_types::{LocationId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::history::StockHistory;
+use crate::{debts::is_settlement, history::StockHistory};
 
 /// Movements of one SKU that are read, without its sales. With more, its shelf counts as changed.
 const MAX_MOVEMENTS: u16 = 50;
@@ -88,7 +88,7 @@ impl ShelfHistory {
         let received: i64 = receipts.map(|change| change.on_hand).sum();
         let moves_goods = |movement: &&Movement| match movement.kind {
             MovementKind::Received => received != self.restocked,
-            MovementKind::Counted => true,
+            MovementKind::Counted => !is_settlement(movement.id),
             // In the log entry of a count, the inventory balances the other locations by itself.
             _ => !of_kind(MovementKind::Counted).any(|count| count.at == movement.at),
         };

@@ -1,7 +1,7 @@
 //! The sold units that the shelves lack. Older orders get their units first, so these are the newest
 //! units of a location.
 
-use inventory_api::{MAX_IN_ADVANCE, Stock};
+use inventory_api::Stock;
 use orders_db::DatabaseError;
 use orders_outbox::UnitsAt;
 use sqlx::AssertSqlSafe;
@@ -9,7 +9,10 @@ use storefront_types::{LocationId, OrderId, Sku};
 use tokio::time::{Instant, timeout_at};
 use uuid::Uuid;
 
-use crate::shelf::{OPTIONAL_READ_TIMEOUT, Shelf, ShelfError, ShelfReader, Uncovered};
+use crate::{
+    debts::is_untracked,
+    shelf::{OPTIONAL_READ_TIMEOUT, Shelf, ShelfError, ShelfReader, Uncovered},
+};
 
 /// With fewer lacking units, lines are always counted from the newest one. That stays exact while parcels
 /// leave, but reads all that lack.
@@ -98,12 +101,7 @@ impl ShelfReader {
 
     /// Like [`Self::uncovered`], without untracked inventory, whose units nobody ever receives.
     pub async fn awaited(&self, order: OrderId, skus: &[Sku]) -> Option<Vec<UnitsAt>> {
-        let has_limit = |stock: &Stock| {
-            stock
-                .in_advance
-                .is_none_or(|limit| limit.units < MAX_IN_ADVANCE)
-        };
-        Box::pin(self.uncovered_if(order, skus, has_limit))
+        Box::pin(self.uncovered_if(order, skus, |stock| !is_untracked(stock)))
             .await
             .ok()
     }

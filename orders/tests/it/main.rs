@@ -72,6 +72,7 @@ mod stripe;
 mod stripe_library;
 mod sub_orders;
 mod sums;
+mod supply;
 mod transitions;
 mod two_colleagues;
 mod undo;

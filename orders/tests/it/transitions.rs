@@ -161,6 +161,7 @@ async fn an_order_lives_from_its_checkout_to_its_return() {
     let staff = as_owner(&orders);
     running.receive("LAMP", "eu-1", 10).await;
     running.receive("MUG", "eu-1", 10).await;
+    running.receive("SHADE", "us-1", 1).await;
     let id = shopper.buy(&[("LAMP", 3), ("MUG", 2)]).await;
     assert_eq!(
         staff.read("orders?status=placed").await["items"][0]["id"],

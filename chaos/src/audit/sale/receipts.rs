@@ -30,14 +30,14 @@ const MAX_CONCURRENCY: usize = 16;
 const SKEW_MS: i64 = 60 * 60 * 1_000;
 
 /// The inventory keeps movements for 48 hours. The use of a coupon has an empty plan if the limit leaves
-/// no room for it.
+/// no room for it, and so has a void restock: that of a former kind of goods, or of untracked ones.
 const DONE: &str = "
     select id, order_id, body ->> 'sku' as sku,
         coalesce((body ->> 'quantity')::bigint, 0) - coalesce((body ->> 'offset_units')::bigint, 0) as quantity,
         coalesce(jsonb_array_length(body #> '{plan,parts}'), 1) as receipts,
         coalesce((body #>> '{plan,made_at_ms}')::bigint, (extract(epoch from done_at) * 1000)::bigint) as planned_at_ms
     from order_effect where kind = 'restock' and done_at > now() - interval '48 hours' and body ->> 'sku' is not null
-        and not (body ->> 'sku' like 'coupon:%' and body #> '{plan,parts}' is not distinct from '[]')
+        and not ((body ->> 'sku' like 'coupon:%' or body ? 'is_void') and body #> '{plan,parts}' is not distinct from '[]')
     order by body ->> 'sku'";
 
 /// Receipts for changes that PostgreSQL has lost. A repeated change leaves their units out.

@@ -28,6 +28,7 @@ use super::{
     coupon_use,
     lost_restocks::{self, Offset},
     refund::{self, RefundDue, Refunds},
+    void_restocks,
 };
 use crate::{
     Allocation, EffectBody, Plan, Relocation, SECOND_SALE, StateStore, StockDetail,
@@ -80,6 +81,8 @@ struct Claimed {
     version: i32,
     body: EffectBody,
     attempts: i32,
+    /// The catalog has announced a kind of goods for the SKU of a restock.
+    has_kind: bool,
 }
 
 /// Try again later. Operators read the text.
@@ -265,7 +268,16 @@ impl Effects {
                 if rest > 0 {
                     coupon_use::keep_if_not_free(&self.states.sql, ids, (sku, rest)).await?;
                     let whole = self.plan(&context, effect, (sku, rest), location.as_ref(), detail);
-                    let whole = whole.await?;
+                    let mut whole = whole.await?;
+                    let is_plain_return = location.is_none()
+                        && detail.left.is_none()
+                        && effect.version != SECOND_SALE;
+                    if self
+                        .is_void(effect, sku, &mut whole, is_plain_return)
+                        .await?
+                    {
+                        void_restocks::void(&self.states.sql, effect.id, &whole).await?;
+                    }
                     plan = match offset {
                         0 => whole,
                         _ => Plan {
@@ -314,6 +326,23 @@ impl Effects {
         }
     }
 
+    /// `is_plain_return`: the units come back, and staff have named no location. They may get another one.
+    async fn is_void(
+        &self,
+        effect: &Claimed,
+        sku: &Sku,
+        plan: &mut Plan,
+        is_plain_return: bool,
+    ) -> Result<bool, NotDone> {
+        let has_shelf = !is_plain_return
+            || void_restocks::find_shelf(&self.inventory, sku, plan)
+                .await
+                .map_err(later)?;
+        let is_former = effect.has_kind
+            && void_restocks::is_of_former_kind(&self.states, (effect.order, sku), plan).await?;
+        Ok(is_former || !has_shelf)
+    }
+
     /// Chooses the location that the command named, else the locations that gave the units, else
     /// one that has the SKU.
     async fn plan(
@@ -356,12 +385,34 @@ impl Effects {
                 "no location has {sku}; receive some units of it, and the shop repeats this"
             ))
         };
+        let parts = parts.filter(|parts| places::units(parts) == quantity);
+        let parts = self.debts_first(context, sku, parts.ok_or_else(nowhere)?);
         Ok(Plan {
-            parts: parts
-                .filter(|parts| places::units(parts) == quantity)
-                .ok_or_else(nowhere)?,
+            parts: parts.await?,
             made_at_ms,
         })
+    }
+
+    /// Otherwise, the inventory would move the real units of a partly covered order to its own debt.
+    async fn debts_first(
+        &self,
+        context: &CallContext,
+        sku: &Sku,
+        mut parts: Vec<Allocation>,
+    ) -> Result<Vec<Allocation>, NotDone> {
+        if parts.len() > 1 {
+            let stock = self
+                .inventory
+                .stock(context, sku, Consistency::Linearizable);
+            let stock = stock.await.map_err(later)?;
+            let levels = stock.map(|stock| stock.locations).unwrap_or_default();
+            parts.sort_by_key(|(location, _)| {
+                !levels
+                    .iter()
+                    .any(|at| at.location == *location && at.missing > 0)
+            });
+        }
+        Ok(parts)
     }
 
     /// Executes a write-off or a move. Its plan has only the time, because earlier releases would
@@ -541,7 +592,7 @@ async fn claim(
     slots: [(Kind, i64); 2],
     in_flight: &[Uuid],
 ) -> Result<Vec<Claimed>, DatabaseError> {
-    let claim = sqlx::query_as::<_, (Uuid, Uuid, i32, serde_json::Value, i32)>(
+    let claim = sqlx::query_as::<_, (Uuid, Uuid, i32, serde_json::Value, i32, bool)>(
         "update order_effect set attempts = attempts + 1, next_attempt_at = now() + $3::bigint * interval '1 second'
          where id = any(array(
              select due.id from unnest($1::text[], $2::bigint[]) as free (kind, slots), lateral (
@@ -553,7 +604,7 @@ async fn claim(
                               and (earlier.version, earlier.id) < (effect.version, effect.id)), false)
                           from order_effect earlier where earlier.order_id = effect.order_id)
                  order by next_attempt_at limit free.slots for update skip locked) due))
-         returning id, order_id, version, body, attempts",
+         returning id, order_id, version, body, attempts, exists (select from sku_kind where sku = body ->> 'sku')",
     );
     let claim = claim
         .bind(slots.map(|(kind, _)| kind.as_str()))
@@ -561,13 +612,14 @@ async fn claim(
         .bind(LEASE_S)
         .bind(in_flight);
     let rows = within(claim.fetch_all(sql)).await?.into_iter();
-    let claimed = rows.filter_map(|(id, order, version, body, attempts)| {
+    let claimed = rows.filter_map(|(id, order, version, body, attempts, has_kind)| {
         Some(Claimed {
             id,
             order: OrderId::new(order),
             version,
             body: finish_item(order, serde_json::from_value(body))?,
             attempts,
+            has_kind,
         })
     });
     Ok(claimed.collect())

@@ -247,7 +247,8 @@ pub(crate) async fn receive(
     StrictJson(body): StrictJson<Receipt>,
 ) -> Answer {
     check_scope(&body.sku)?;
-    app.check_location("location", Some(&body.sku), &body.location, body.is_new)
+    app.stock
+        .check_location("location", Some(&body.sku), &body.location, body.is_new)
         .await?;
     let Receipt {
         sku,
@@ -275,7 +276,8 @@ pub(crate) async fn move_units(
     StrictJson(body): StrictJson<Transfer>,
 ) -> Answer {
     check_scope(&body.sku)?;
-    app.check_location("to", Some(&body.sku), &body.to, body.is_new)
+    app.stock
+        .check_location("to", Some(&body.sku), &body.to, body.is_new)
         .await?;
     let Transfer {
         sku,

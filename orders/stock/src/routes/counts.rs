@@ -171,7 +171,8 @@ pub(super) async fn count(
     let (units, measure, _) = measured(body.shelf, body.on_hand)?;
     let sku = &body.sku;
     check_scope(sku)?;
-    app.check_location("location", Some(sku), &body.location, body.is_new)
+    app.stock
+        .check_location("location", Some(sku), &body.location, body.is_new)
         .await?;
     let (id, content) = prepare(&app, &headers, ("count", sku, &body)).await?;
     let is_new = is_new_sku(&app, sku).await;
@@ -209,7 +210,8 @@ pub(super) async fn count_many(
         return Ok(private(StatusCode::OK, &json!({"counted": 0})));
     }
     let location = &body.location;
-    app.check_location("location", None, location, body.is_new)
+    app.stock
+        .check_location("location", None, location, body.is_new)
         .await?;
     let mut refused: Vec<(&Sku, Message)> = Vec::new();
     let mut counts = Vec::new();
@@ -279,7 +281,8 @@ pub(super) async fn import(
         let items = app.compare_file(&file).await?;
         return Ok(private(StatusCode::OK, &ImportedStock { items }));
     }
-    app.check_location("location", None, location, body.is_new)
+    app.stock
+        .check_location("location", None, location, body.is_new)
         .await?;
     let items = app.count_file(&file).await?;
     let done = items

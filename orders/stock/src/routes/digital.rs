@@ -1,7 +1,7 @@
 //! Staff upload files and licence keys: `/admin/v1/stock/{sku}/digital`. Edges request the chunks of a
 //! download.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     body::{Body, to_bytes},
@@ -11,11 +11,11 @@ use axum::{
 use catalog_api::Supply;
 use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, header};
 use orders_api::{FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER, messages};
-use orders_http::{Answer, database_failed};
+use orders_http::{Answer, database_failed, failed};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
 use storefront_service::{
-    ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field, private,
+    ProblemResponse, StrictJson, StrictQuery, background_context, invalid, invalid_field, private,
 };
 use storefront_types::{OrderId, Problem, ProblemType, Sku};
 use texts::clean;
@@ -38,6 +38,10 @@ const MAX_KEYS: usize = 10_000;
 const MAX_KEY_CHARS: usize = 2_000;
 
 const MAX_KEYS_BYTES: usize = 4 * 1024 * 1024;
+
+/// The catalog's index follows a change of the variant within a second or two.
+const INDEX_ATTEMPTS: u32 = 12;
+const INDEX_PAUSE: Duration = Duration::from_millis(250);
 
 /// Longest name of a file, in characters.
 const MAX_NAME: usize = 200;
@@ -107,6 +111,30 @@ pub(super) async fn show(State(app): State<Arc<App>>, Path(sku): Path<String>) -
     shown(&app, &goods(&sku)?).await
 }
 
+/// Refuses a SKU that is on sale as another kind, which would sell the keys as its own units.
+async fn prepare_for_keys(app: &App, sku: &Sku) -> Result<(), ProblemResponse> {
+    for _ in 0..INDEX_ATTEMPTS {
+        let context = background_context();
+        let prices = app
+            .catalog
+            .prices(&context, std::slice::from_ref(sku))
+            .await;
+        let prices = prices.map_err(|error| failed(&error, messages::retry_later()))?;
+        match prices.quotes.first().map(|quote| quote.attributes.supply) {
+            None => return Ok(()),
+            Some(Supply::LicenceKey) => {
+                // Debts would swallow the keys. The catalog's notice ends them too, and restores the keys.
+                if let Err(error) = app.shelves().end_other_kinds(sku, Supply::LicenceKey).await {
+                    tracing::info!(%error, %sku, "the stock of other kinds ends later");
+                }
+                return Ok(());
+            }
+            Some(_) => tokio::time::sleep(INDEX_PAUSE).await,
+        }
+    }
+    Err(invalid_field("keys", messages::keys_of_other_kind(sku)))
+}
+
 /// Adds licence keys. The shop sells as many as it has.
 #[utoipa::path(post, path = "/admin/v1/stock/{sku}/keys", params(("sku" = Sku, Path)), extensions(("x-permission" = json!("stock"))),
     request_body = NewKeys, responses((status = 200, body = DigitalStock), (status = 400, body = Problem)))]
@@ -125,9 +153,7 @@ pub(crate) async fn add_keys(
         let reason = messages::invalid_length(MAX_KEY_CHARS);
         return Err(invalid_field(&format!("keys[{nth}]"), reason));
     }
-    if app.supply(&sku).await == Some(Supply::LicenceKey) {
-        app.clear_other_stock(&sku).await?;
-    }
+    prepare_for_keys(&app, &sku).await?;
     app.digital
         .add_keys(&sku, &keys)
         .await

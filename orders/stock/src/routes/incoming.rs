@@ -183,7 +183,8 @@ pub(super) async fn expect(
         let reason = messages::digital_delivery();
         return Err(invalid_field("sku", reason));
     }
-    app.check_location("location", Some(&new.sku), &new.location, new.is_new)
+    app.stock
+        .check_location("location", Some(&new.sku), &new.location, new.is_new)
         .await?;
     let id = command_id(&key, "delivery");
     let added = app.incoming.expect(id, &new.sku, &plan).await;
@@ -214,7 +215,8 @@ pub(super) async fn change(
     let mut plan = Plan::of(&app.incoming.read(id).await.map_err(refused)?);
     let moved = change.location.filter(|to| to.as_str() != plan.location);
     if let Some(location) = moved {
-        app.check_location("location", None, &location, change.is_new)
+        app.stock
+            .check_location("location", None, &location, change.is_new)
             .await?;
         location.as_str().clone_into(&mut plan.location);
     }
@@ -268,7 +270,9 @@ pub(crate) async fn receive(
     let known = app.incoming.read(id).await.map_err(refused)?;
     let elsewhere = arrival.location.as_ref();
     if let Some(location) = elsewhere.filter(|at| at.as_str() != known.location) {
-        app.check_location("location", None, location, None).await?;
+        app.stock
+            .check_location("location", None, location, None)
+            .await?;
     }
     let command = app.incoming.receive(id, seen, key.as_str(), &arrival);
     let booking = app.receipts.book(command.await.map_err(refused)?).await;

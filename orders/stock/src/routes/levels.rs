@@ -24,6 +24,7 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{
     app::App,
+    debts::is_untracked,
     history::{StockMovement, is_listed},
     shelf::{LARGE_READ_TIMEOUT, Shelf},
     uncovered::Wanted,
@@ -138,7 +139,11 @@ pub(super) async fn list(
         ));
     }
     let (goods, next_cursor) = match &seller {
-        Some(seller) => app.page_of_seller(seller, query.cursor, limit).await?,
+        Some(seller) => {
+            app.stock
+                .page_of_seller(seller, query.cursor, limit)
+                .await?
+        }
         None => app.goods_page(query.cursor, limit).await?,
     };
     let goods = goods
@@ -147,7 +152,7 @@ pub(super) async fn list(
     let items = app.listed(goods.collect()).await;
     // Forms suggest them. The list also helps without them.
     let locations = match &seller {
-        Some(seller) => app.locations_of(seller).await,
+        Some(seller) => app.stock.locations_of(seller).await,
         None => app.stock.locations().await.unwrap_or_default(),
     };
     Ok(private(
@@ -176,6 +181,7 @@ fn shown(shelf: &Shelf, closed: &[String]) -> Value {
         .map(level)
         .collect();
     let uncovered = shelf.uncovered.iter().take(MAX_UNCOVERED.into());
+    let uncovered = uncovered.filter(|_| !is_untracked(&shelf.stock));
     item["uncovered"] = uncovered
         .map(|one| {
             json!({"order_id": one.order, "order_number": order_number(one.order), "location": one.location, "units": one.units})
@@ -289,7 +295,11 @@ impl App {
     }
 
     async fn detail(&self, stock: Stock, reorder_point: i64) -> Answer {
-        let supply = self.supply(&stock.sku).await;
+        let supply = match self.supply(&stock.sku).await {
+            // A cart gets untracked goods as counted ones.
+            Some(Supply::Counted) if is_untracked(&stock) => Some(Supply::OnOrder),
+            supply => supply,
+        };
         let mut stock = self
             .with_shelves(vec![stock])
             .await

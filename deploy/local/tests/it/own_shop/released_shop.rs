@@ -347,7 +347,10 @@ fn corrected(found: &Value) -> Value {
         r#""until":"2027-01-12T04:00:00Z""#,
         r#""until":"2027-01-15T04:00:00Z""#,
     ];
-    serde_json::from_str(&found.to_string().replace(withdrawal[0], withdrawal[1])).unwrap()
+    let found = found.to_string().replace(withdrawal[0], withdrawal[1]);
+    let mut found = serde_json::from_str(&found).unwrap();
+    dealings::settle_posters(&mut found);
+    found
 }
 
 async fn assert_whole(release: &Path, changes: impl AsyncFn() -> Vec<String>) {
@@ -388,8 +391,10 @@ async fn open_initialized(release: &Path, stored: &Stored) {
     load_dump(&shop.home().join(DATA));
     shop.configure();
     let running = shop.up().await;
+    let mut found = stored.found.clone();
+    dealings::settle_posters(&mut found);
     assert_whole(release, async || {
-        changes(&running, &stored.people, &stored.found).await
+        changes(&running, &stored.people, &found).await
     })
     .await;
     sell_on(&running, &stored.people, &shop.stripe).await;
@@ -405,12 +410,14 @@ async fn restore_backup(release: &Path, stored: &Stored) {
     shop.user
         .succeeds(&format!("restore --nothing-lost {}", backup.display()));
     let running = shop.up().await;
+    let mut found = stored.found.clone();
+    dealings::settle_posters(&mut found);
     // A backup has neither sessions nor carts, so this is what staff see.
     assert_whole(release, async || {
         let mut lost = Vec::new();
         for (service, path) in STAFF {
             let now = read_as_staff(&running, service, path).await;
-            compare(path, &stored.found[path], Some(&now), &is_same, &mut lost);
+            compare(path, &found[path], Some(&now), &is_same, &mut lost);
         }
         lost
     })

@@ -44,6 +44,7 @@ const UNCHECKED: &[(&str, &str)] = &[
          incoming_receipt.request incoming_receipt.settled incoming_receipt.answered_at ledger_account.invoiced_until \
          ledger_account.invoiced_month ledger_account.invoice_after ledger_account.next_transfer_at",
     ),
+    ("the catalog announces it, and stays the source", "sku_kind"),
     (
         "it is a copy of the inventory's ledger, which stays the source",
         "stock_movement order_origin.known_at order_origin:delete",

@@ -1,0 +1,103 @@
+//! Finds the restocks that would put units on sale which the shop does not have: those of a kind of
+//! goods that their SKU no longer is, and untracked ones that no shelf takes.
+
+use std::time::Duration;
+
+use catalog_api::Supply;
+use inventory_api::{Consistency, InventoryClient, MAX_IN_ADVANCE, StockAt};
+use orders_db::{Connections, DatabaseError, within};
+use orders_pricing::virtual_location;
+use sqlx::types::Json;
+use storefront_service::background_context;
+use storefront_types::{OrderId, Sku};
+use time::OffsetDateTime;
+use uuid::Uuid;
+
+use crate::{Allocation, Plan, RecordError, StateStore, places::PLACEHOLDER};
+
+/// A checkout can have its prices from before a change of kind for this long.
+const STALE_PRICES: Duration = Duration::from_secs(5 * 60);
+
+/// Returns whether a change of kind has ended the units or the debt of an order.
+pub(super) async fn is_of_former_kind(
+    states: &StateStore,
+    (order, sku): (OrderId, &Sku),
+    plan: &Plan,
+) -> Result<bool, DatabaseError> {
+    let find = sqlx::query_as::<_, (String, OffsetDateTime)>(
+        "select supply, changed_at from sku_kind where sku = $1",
+    );
+    let found = within(find.bind(sku.as_str()).fetch_optional(&states.sql)).await?;
+    let found = found.and_then(|(kind, at)| Some((Supply::parse(&kind)?, at)));
+    let (Some((kind, changed_at)), Some(order)) = (found, states.read(order).await?) else {
+        return Ok(false);
+    };
+    let mut lines = order.state.lines.iter();
+    let Some(line) = lines.find(|line| line.sku == *sku) else {
+        return Ok(false);
+    };
+    // An earlier release of the catalog may have changed the kind since, without a notice.
+    if order.placed_at > changed_at + STALE_PRICES {
+        return Ok(false);
+    }
+    if line.supply.is_digital() || kind.is_digital() {
+        return Ok(line.supply != kind);
+    }
+    // The sale has taken the units of former licence keys, or a change and its reversal have ended its debt.
+    let is_ended = |(at, _): &Allocation| {
+        Some(at) == virtual_location().as_ref()
+            || at.as_str() == PLACEHOLDER && order.placed_at < changed_at
+    };
+    Ok(plan.parts.iter().all(is_ended))
+}
+
+/// Sends returned units to a real location, because at the placeholder they would add to its next
+/// count. Returns `false` for untracked goods that have none.
+pub(super) async fn find_shelf(
+    inventory: &InventoryClient,
+    sku: &Sku,
+    plan: &mut Plan,
+) -> Result<bool, RecordError> {
+    if plan.parts.iter().all(|(at, _)| at.as_str() != PLACEHOLDER) {
+        return Ok(true);
+    }
+    let context = background_context();
+    let stock = inventory.stock(&context, sku, Consistency::Linearizable);
+    let Some(stock) = stock.await? else {
+        return Ok(true);
+    };
+    let is_shelf = |at: &&StockAt| {
+        Some(&at.location) != virtual_location().as_ref()
+            && (at.on_hand > 0 || at.location.as_str() != PLACEHOLDER)
+    };
+    let Some(shelf) = stock.locations.iter().find(is_shelf) else {
+        return Ok(stock
+            .in_advance
+            .is_none_or(|limit| limit.units < MAX_IN_ADVANCE));
+    };
+    for (at, _) in &mut plan.parts {
+        if at.as_str() == PLACEHOLDER {
+            at.clone_from(&shelf.location);
+        }
+    }
+    Ok(true)
+}
+
+/// Gives the effect a plan without units, unless it has a plan. The mark tells the audit why.
+pub(super) async fn void(
+    sql: &Connections,
+    effect: Uuid,
+    plan: &Plan,
+) -> Result<(), DatabaseError> {
+    let empty = Plan {
+        parts: Vec::new(),
+        made_at_ms: plan.made_at_ms,
+    };
+    let mark = sqlx::query(
+        "update order_effect set body = body || jsonb_build_object('plan', $2::jsonb, 'is_void', true)
+         where id = $1 and jsonb_typeof(body -> 'plan') is distinct from 'object'",
+    );
+    within(mark.bind(effect).bind(Json(empty)).execute(sql))
+        .await
+        .map(drop)
+}
