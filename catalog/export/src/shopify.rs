@@ -10,7 +10,7 @@ use texts::{spreadsheet, spreadsheet::Dialect};
 
 use crate::{ProductWriter, Stock, decimal};
 
-const HEADER: [&str; 38] = [
+const HEADER: [&str; 39] = [
     "Handle",
     "Title",
     "Body (HTML)",
@@ -49,6 +49,7 @@ const HEADER: [&str; 38] = [
     "Manufacturer Address",
     "Warnings",
     "Variant Backorder Days",
+    "Variant Inventory Tracker",
 ];
 
 /// Sellers cannot import these fields.
@@ -120,6 +121,8 @@ impl<W: Write> ProductWriter for Writer<W> {
                 .get(nth)
                 .and_then(|variant| variant.backorder_days);
             row.push(days.map(|days| days.to_string()).unwrap_or_default());
+            let tracked = product.variants.get(nth).filter(|of| of.is_tracked());
+            row.push(tracked.map_or("", |_| "shopify").to_owned());
             if self.is_for_seller {
                 for (column, cell) in HEADER.iter().zip(&mut row) {
                     if let Some((_, own)) =

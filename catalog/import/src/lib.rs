@@ -7,6 +7,7 @@ mod dates;
 mod file;
 mod frame;
 mod generate;
+mod goods;
 mod header;
 mod job;
 mod key;

@@ -13,9 +13,10 @@ use texts::number::Separators;
 
 use crate::{
     MoreFields,
+    goods::Goods,
     header::Cell,
     key::Key,
-    row::{Goods, Row, RowKind},
+    row::{Row, RowKind},
     units::Units,
     values,
     values::Status,
@@ -49,6 +50,17 @@ pub(crate) struct Refused {
     pub(crate) column: String,
     #[serde(flatten, serialize_with = "as_reason")]
     pub(crate) reason: Message,
+}
+
+impl Refused {
+    /// The remark about a cell that costs only itself.
+    pub(crate) fn into_remark(self) -> Remark {
+        Remark {
+            line: self.line,
+            sku: self.sku,
+            message: messages::cell_skipped(self.column, self.reason),
+        }
+    }
 }
 
 /// Something that the merchant should know, although the import can go on.
@@ -118,6 +130,8 @@ pub(crate) struct Listing {
     pub(crate) options: Vec<Option<String>>,
     pub(crate) variants: Vec<ListedVariant>,
     pub(crate) refused: Vec<Refused>,
+    /// Unreadable cells that decide about price, tax, stock or status.
+    pub(crate) doubts: Vec<Refused>,
     pub(crate) remarks: Vec<Remark>,
 }
 
@@ -186,6 +200,9 @@ impl Listing {
         for row in &rows {
             let remarks = row.remarks.iter().map(|text| row.remark(text.clone()));
             listing.remarks.extend(remarks);
+            let doubts = row.doubts.iter();
+            let doubts = doubts.map(|doubt| row.refuse(&doubt.column, doubt.reason.clone()));
+            listing.doubts.extend(doubts);
         }
         let about: Vec<&Row> = rows
             .iter()
@@ -218,7 +235,7 @@ impl Listing {
         };
         listing.read_state(&about);
         if let Some(row) = about.first() {
-            let refused = &mut listing.refused;
+            let refused = &mut listing.doubts;
             listing.more = Reader { row, refused }.parse(&row.more, MoreFields::parse);
         }
         listing.read_tax(&rows);
@@ -271,7 +288,10 @@ impl Listing {
         if let Some((row, cell)) = filled.or_else(|| cells().next()) {
             match catalog_products::html::clean(&cell.text) {
                 Ok(clean) => self.description = Some(clean),
-                Err(error) => self.refused.push(row.refuse(&cell.column, error.message())),
+                Err(error) => {
+                    let skipped = row.refuse(&cell.column, error.message());
+                    self.remarks.push(skipped.into_remark());
+                }
             }
         }
     }
@@ -292,7 +312,7 @@ impl Listing {
                 }
                 None => {
                     let reason = messages::unknown_product_state(&cell.text);
-                    self.refused.push(row.refuse(&cell.column, reason));
+                    self.doubts.push(row.refuse(&cell.column, reason));
                 }
             }
         }
@@ -305,16 +325,17 @@ impl Listing {
                 Some(false) => {}
                 None => {
                     let reason = messages::invalid_boolean(&cell.text);
-                    self.refused.push(row.refuse(&cell.column, reason));
+                    self.doubts.push(row.refuse(&cell.column, reason));
                 }
             }
         }
     }
 
-    /// All variants of a product share its tax. Refuses a row that differs, because the shop would
-    /// sell the variant with the wrong tax.
+    /// All variants of a product share its tax. A row that differs is a doubt, because the shop
+    /// would sell the variant with the wrong tax.
     fn read_tax(&mut self, rows: &[Row]) {
         let differs = |text: &str| messages::variant_values_differ(text);
+        let doubts = self.doubts.len();
         let mut taxable = None;
         let mut code: Option<&str> = None;
         for row in rows {
@@ -322,10 +343,10 @@ impl Listing {
                 match values::flag(&cell.text) {
                     None => {
                         let reason = messages::invalid_boolean(&cell.text);
-                        self.refused.push(row.refuse(&cell.column, reason));
+                        self.doubts.push(row.refuse(&cell.column, reason));
                     }
                     Some(value) if taxable.is_some_and(|first| first != value) => {
-                        self.refused
+                        self.doubts
                             .push(row.refuse(&cell.column, differs(&cell.text)));
                     }
                     Some(value) => taxable = Some(value),
@@ -334,9 +355,9 @@ impl Listing {
             if let Some(cell) = row.tax_code.as_ref().filter(|cell| !cell.is_empty()) {
                 if !is_tax_category(&cell.text) {
                     let reason = messages::invalid_tax_code(MAX_TAX_CATEGORY_BYTES);
-                    self.refused.push(row.refuse(&cell.column, reason));
+                    self.doubts.push(row.refuse(&cell.column, reason));
                 } else if code.is_some_and(|first| first != cell.text) {
-                    self.refused
+                    self.doubts
                         .push(row.refuse(&cell.column, differs(&cell.text)));
                 } else {
                     code = Some(&cell.text);
@@ -344,6 +365,7 @@ impl Listing {
             }
         }
         self.tax_category = match (taxable, code) {
+            _ if self.doubts.len() > doubts => None,
             (Some(false), _) => Some(TAX_EXEMPT.to_owned()),
             (_, Some(code)) => Some(code.to_owned()),
             (Some(true), None) => Some(STANDARD_TAX.to_owned()),
@@ -368,10 +390,15 @@ impl Listing {
     }
 
     fn read_variant(&mut self, at: usize, row: &Row, numbers: Numbers) -> ListedVariant {
-        let mut refused = Vec::new();
+        let mut doubts = Vec::new();
         let mut read = Reader {
             row,
-            refused: &mut refused,
+            refused: &mut doubts,
+        };
+        let mut skipped = Vec::new();
+        let mut detail = Reader {
+            row,
+            refused: &mut skipped,
         };
         let separators = numbers.separators;
         let of_column =
@@ -382,43 +409,52 @@ impl Listing {
             })
             .or_else(of_column)
             .unwrap_or(numbers.currency);
+        let has_currency = read.refused.is_empty();
         let amount = |text: &str| values::amount(text, currency, separators);
-        let price = read.parse(&row.price, amount);
+        let price = read.parse(&row.price, amount).filter(|_| has_currency);
         let own = price.map_or(currency, Money::currency);
         let former = |text: &str| values::amount(text, own, separators).map(Some);
-        let compare_at = read.change(&row.compare_at, former);
-        let weight_g = read.parse(&row.weight, |text| values::grams(text, separators));
+        let compare_at = detail.change(&row.compare_at, former);
+        let weight_g = detail.parse(&row.weight, |text| values::grams(text, separators));
         let mut units = read.units(separators);
-        let prices = row.other_prices.as_ref().map(|cell| {
-            let prices = read.parse(&Some(cell.clone()), |text| other_prices(text, separators));
-            prices.unwrap_or_default()
-        });
+        let prices = row
+            .other_prices
+            .as_ref()
+            .and_then(|cell| match is_blank(cell) {
+                true => Some(BTreeMap::new()),
+                false => read.parse(&row.other_prices, |text| other_prices(text, separators)),
+            });
         let supply = read.parse(&row.supply, values::supply);
-        let backorder_days = read.change(&row.backorder_days, |text| {
+        let backorder_days = detail.change(&row.backorder_days, |text| {
             values::backorder_days(text).map(Some)
         });
         let mut goods = row.goods;
+        if goods.is_sold_out {
+            let units = units.get_or_insert_default();
+            if units.total > 0 {
+                let remark = messages::sold_out_with_units(units.total);
+                self.remarks.push(row.remark(remark));
+            }
+            units.sell_out();
+        }
         if let Some(units) = &mut units {
+            // Our own export has a number also for untracked goods.
             units.excludes_sold = supply.is_some();
-            if goods.needs_shipping == Some(false) && units.total > 0 {
-                goods.is_counted.get_or_insert(true);
+            if supply.is_none() {
+                goods.is_tracked.get_or_insert(true);
             }
         }
-        let sku = read.parse(&row.sku, values::sku);
-        // The product is more important than its barcode.
-        let barcode = match &row.barcode {
-            None => Change::Keep,
-            Some(cell) if is_blank(cell) => Change::Remove,
-            Some(cell) => match values::barcode(&cell.text) {
-                Ok(code) => Change::Set(code),
-                Err(reason) => {
-                    self.remarks.push(row.remark(reason));
-                    Change::Keep
-                }
-            },
+        // Without a handle, only the SKU says which product is meant.
+        let sku = match self.handle.is_some() && self.title.is_some() {
+            true => detail.parse(&row.sku, values::sku),
+            false => {
+                let refused = &mut self.refused;
+                Reader { row, refused }.parse(&row.sku, values::sku)
+            }
         };
+        let barcode = detail.change(&row.barcode, |text| values::barcode(text).map(Some));
         let unit = text(row.contents_unit.as_ref()).unwrap_or_default();
-        let contents = read.change(&row.contents, |size| contents(size, unit, separators));
+        let contents = detail.change(&row.contents, |size| contents(size, unit, separators));
         let picture = text(row.variant_picture.as_ref()).map(|src| Image {
             src: src.to_owned(),
             alt: None,
@@ -444,7 +480,9 @@ impl Listing {
             supply,
             backorder_days,
         };
-        self.refused.append(&mut refused);
+        self.doubts.append(&mut doubts);
+        self.remarks
+            .extend(skipped.into_iter().map(Refused::into_remark));
         variant
     }
 }

@@ -1,6 +1,7 @@
 //! Merges what a file says about a product into the stored product. What the file does not mention
 //! stays as it is. Pure.
 
+mod details;
 mod fields;
 mod images;
 mod losses;
@@ -35,6 +36,8 @@ pub(crate) struct Shop<'a> {
     /// Images that the shop has copied: their paths by their old addresses.
     pub(crate) copies: &'a HashMap<String, String>,
     pub(crate) profile: &'a ShopProfile,
+    /// SKUs of the listing that other products sell, without the beginning of a seller.
+    pub(crate) shared: &'a [String],
 }
 
 #[derive(Debug)]
@@ -78,6 +81,8 @@ pub(crate) fn merge(
         listing,
         copies: shop.copies,
         may_uncount: shop.may_uncount,
+        shared: shop.shared,
+        doubts: listing.doubts.clone(),
         merged: Merged {
             record,
             stock: Vec::new(),
@@ -102,6 +107,7 @@ pub(crate) fn merge(
     }
     if listing.is_count() {
         merger.counts();
+        merger.report_doubts();
         merger.losses(before);
         return merger.merged;
     }
@@ -109,7 +115,10 @@ pub(crate) fn merge(
     merger.pictures();
     merger.ask_about_dates(before);
     merger.variants(shop, before.is_none());
+    merger.skip_invalid(before);
     merger.state(before);
+    merger.hold_back(before);
+    merger.report_doubts();
     merger.check();
     merger.refuse_currencies(before);
     merger.losses(before);
@@ -120,6 +129,9 @@ struct Merger<'a> {
     listing: &'a Listing,
     copies: &'a HashMap<String, String>,
     may_uncount: bool,
+    shared: &'a [String],
+    /// Cells that decide about price, tax, stock or status, and are left out.
+    doubts: Vec<Refused>,
     merged: Merged,
     /// For each variant of the record, the position of its row.
     rows: Vec<Option<usize>>,

@@ -35,15 +35,26 @@ pub(crate) fn sold(record: &ProductRecord) -> impl Iterator<Item = &Sku> {
     variants.map(|variant| &variant.sku)
 }
 
+impl Conflict {
+    pub(crate) fn sku(&self) -> &Sku {
+        let (Self::InFiles(sku) | Self::InShop(sku, _)) = self;
+        sku
+    }
+
+    pub(crate) fn is_in_shop(&self) -> bool {
+        matches!(self, Self::InShop(..))
+    }
+}
+
 impl Owners {
     /// `in_shop`: handles of the products that sell the SKUs now.
-    pub(crate) fn conflict(
+    pub(crate) fn conflicts(
         &self,
         record: &ProductRecord,
         in_shop: &HashMap<String, String>,
-    ) -> Option<Conflict> {
+    ) -> Vec<Conflict> {
         let own = key(&record.handle);
-        sold(record).find_map(|sku| {
+        let conflicts = sold(record).filter_map(|sku| {
             let hash = key(sku.as_str());
             if let Some(owner) = self.claimed.get(&hash) {
                 return (*owner != own).then(|| Conflict::InFiles(sku.clone()));
@@ -53,7 +64,8 @@ impl Owners {
                 || self.released.contains(&hash)
                 || self.left_out.contains(&hash);
             (!is_free).then(|| Conflict::InShop(sku.clone(), owner.clone()))
-        })
+        });
+        conflicts.collect()
     }
 
     /// Takes SKUs from products whose rows lack them. Returns their handles, too.
@@ -75,6 +87,19 @@ impl Owners {
             }
         }
         moved
+    }
+
+    /// Returns whether a product gets the units of a SKU that its variant had to give up. No later
+    /// product can then sell the SKU. `in_shop`: the handle of the first stored product that has it.
+    pub(crate) fn takes_units(
+        &mut self,
+        sku: &str,
+        handle: &str,
+        in_shop: Option<&String>,
+    ) -> bool {
+        let (hash, own) = (key(sku), key(handle));
+        let is_free = in_shop.is_none_or(|first| first == handle) || self.released.contains(&hash);
+        is_free && *self.claimed.entry(hash).or_insert(own) == own
     }
 
     /// Remembers the SKUs of a product that stays as it is.

@@ -4,7 +4,10 @@ use std::io::{self, BufReader, Read, Seek, SeekFrom, Write};
 
 use catalog_api::messages;
 use serde::{Deserialize, Serialize};
-use tables::StringRecord;
+use tables::{
+    StringRecord,
+    damage::{CellDamage, of_cell},
+};
 use tempfile::SpooledTempFile;
 
 use crate::{
@@ -136,6 +139,32 @@ impl RawProduct {
     }
 }
 
+/// A failed formula costs only its cell, unless that names the product or the variant.
+fn skip_failed_formulas(cells: &Cells<'_>, made: &mut [Row]) {
+    let mut is_sound = true;
+    let columns = cells.row.cells.iter().zip(cells.header.columns());
+    for (at, (text, column)) in columns.enumerate() {
+        let Some(found) = of_cell(text).filter(|_| cells.header.reads(at)) else {
+            continue;
+        };
+        let damage = Damage {
+            column: column.to_string(),
+            reason: messages::failed_formula(text),
+        };
+        let mut is_skipped = false;
+        for row in made
+            .iter_mut()
+            .filter(|_| found == CellDamage::FailedFormula)
+        {
+            is_skipped |= row.skip(&damage);
+        }
+        is_sound &= is_skipped;
+    }
+    for row in made.iter_mut().filter(|_| is_sound) {
+        row.damage = None;
+    }
+}
+
 /// How the rows of one file are read.
 #[derive(Debug)]
 pub(crate) struct Parser {
@@ -173,6 +202,11 @@ impl Parser {
             for made in &mut made {
                 made.number = row.number;
                 made.damage.clone_from(&damage);
+            }
+            let is_formula =
+                |damage: &Damage| damage.reason.code.as_deref() == Some("failed_formula");
+            if damage.as_ref().is_some_and(is_formula) {
+                skip_failed_formulas(&Cells { header, row: &row }, &mut made);
             }
             bytes += size_of_val(made.as_slice());
             rows.extend(made);

@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use catalog_api::{Supply, messages};
+use catalog_api::messages;
 use catalog_products::{
     record::{ProductRecord, VariantRecord},
     rules::{MAX_TEXT, shorten},
@@ -132,7 +132,8 @@ impl Tally {
                 .iter()
                 .filter(|variant| record.sells(variant))
         };
-        let uncounted = sold().filter(|variant| variant.supply != Supply::Counted);
+        let uncounted =
+            sold().filter(|variant| variant.supply.is_digital() || !variant.is_tracked());
         Self {
             variants: record.variants.len() as u64,
             is_on_sale: sold().next().is_some(),
@@ -190,10 +191,15 @@ impl fmt::Display for Price {
 /// Shortens the parameters too, because they quote the same cells as the text.
 fn shorten_message(message: &mut Message) {
     shorten(&mut message.text, MAX_TEXT, "");
-    for param in message.params.values_mut() {
-        if let serde_json::Value::String(text) = param {
-            shorten(text, MAX_TEXT, "");
-        }
+    message.params.values_mut().for_each(shorten_param);
+}
+
+/// A parameter can be another message.
+fn shorten_param(param: &mut serde_json::Value) {
+    match param {
+        serde_json::Value::String(text) => shorten(text, MAX_TEXT, ""),
+        serde_json::Value::Object(members) => members.values_mut().for_each(shorten_param),
+        _ => {}
     }
 }
 

@@ -1,10 +1,10 @@
 //! A row of a file, in the same form for every source.
 
-use catalog_api::Supply;
+use catalog_api::messages;
 use serde::{Deserialize, Serialize};
 use storefront_types::Message;
 
-use crate::header::Cell;
+use crate::{goods::Goods, header::Cell};
 
 /// What a row describes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -45,39 +45,6 @@ pub(crate) struct UnitsAt {
     pub(crate) units: Cell,
 }
 
-/// How the old shop sells a variant. `None` means that the file does not say it.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Goods {
-    pub(crate) is_gift_card: Option<bool>,
-    pub(crate) needs_shipping: Option<bool>,
-    /// Shoppers can only buy units that are in stock.
-    pub(crate) is_counted: Option<bool>,
-}
-
-impl Goods {
-    /// The kind of goods after an import over `before`.
-    pub(crate) fn supply(self, before: Supply) -> Supply {
-        let is_still_digital = match before {
-            Supply::GiftCard => self.is_gift_card.is_none(),
-            known => known.is_digital(),
-        };
-        match (self.needs_shipping, self.is_counted) {
-            _ if self.is_gift_card == Some(true) => Supply::GiftCard,
-            // A course or a ticket needs no parcel, and still has its limit.
-            (Some(false), Some(true)) if !is_still_digital || before == Supply::Download => {
-                Supply::Counted
-            }
-            (Some(false), _) if is_still_digital => before,
-            (Some(false), _) => Supply::Download,
-            (None, _) if is_still_digital => before,
-            (_, Some(false)) => Supply::OnOrder,
-            (_, Some(true)) => Supply::Counted,
-            (_, None) if before.is_digital() => Supply::Counted,
-            (_, None) => before,
-        }
-    }
-}
-
 /// A missing cell means that the file says nothing about it. An empty one can mean "none".
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Row {
@@ -85,6 +52,8 @@ pub(crate) struct Row {
     pub(crate) number: u64,
     /// Why nothing in the row can be trusted, with the name of a column.
     pub(crate) damage: Option<Damage>,
+    /// Unreadable cells that decide about price, tax or stock.
+    pub(crate) doubts: Vec<Damage>,
     /// What the merchant should know about the way in which the shop reads the row.
     pub(crate) remarks: Vec<Message>,
     /// The row only counts the units of a variant that the shop has.
@@ -134,6 +103,46 @@ pub(crate) struct Row {
 }
 
 impl Row {
+    /// Leaves out the cell of a column. Returns `false` if the row has none that it can do without.
+    pub(crate) fn skip(&mut self, damage: &Damage) -> bool {
+        let take = |cell: &mut Option<Cell>| {
+            let taken = cell.take_if(|cell| *cell.column == *damage.column);
+            taken.is_some()
+        };
+        let details = [
+            &mut self.description,
+            &mut self.vendor,
+            &mut self.manufacturer,
+            &mut self.warnings,
+            &mut self.category,
+            &mut self.tags,
+            &mut self.backorder_days,
+            &mut self.compare_at,
+            &mut self.weight,
+            &mut self.barcode,
+            &mut self.contents,
+            &mut self.variant_picture,
+        ];
+        let pictures = self.pictures.len();
+        self.pictures
+            .retain(|picture| *picture.src.column != *damage.column);
+        if details.map(take).contains(&true) || self.pictures.len() < pictures {
+            let remark = messages::cell_skipped(&damage.column, &damage.reason);
+            self.remarks.push(remark);
+            return true;
+        }
+        let terms = [
+            &mut self.price,
+            &mut self.other_prices,
+            &mut self.taxable,
+            &mut self.tax_code,
+            &mut self.quantity,
+        ];
+        let is_doubt = terms.map(take).contains(&true);
+        self.doubts.extend(is_doubt.then(|| damage.clone()));
+        is_doubt
+    }
+
     /// Returns whether the row says something that only a variant has.
     pub(crate) fn has_variant(&self) -> bool {
         let cells = [

@@ -36,6 +36,7 @@ pub(crate) fn merged_as(
         may_uncount,
         copies: &copies,
         profile: &profile,
+        shared: &[],
     };
     let mut products =
         Products::open(Cursor::new(file), Currency::EUR, TODAY, &HashMap::new()).unwrap();

@@ -77,13 +77,12 @@ fn what_has_two_meanings_or_none_is_a_question() {
             "more cells than the 2 columns",
         ),
         (
-            "Name,Vendor,Price\nBowl,#N/A,5\n",
+            "Name,Vendor,Price\n#N/A,Maro,5\n",
             2,
             "a formula that failed",
         ),
-        ("Name,Price\nBowl,9.95 TTC\n", 2, "is not a number"),
-        ("Name,Price,Currency\nBowl,5,kr\n", 2, "no clear currency"),
-        ("Name;Preis;Gewicht\nBowl;5;0,5\n", 2, "needs its unit"),
+        ("Handle,Price\ncup,9.95 TTC\n", 2, "is not a number"),
+        ("Handle,Price,Currency\ncup,5,kr\n", 2, "no clear currency"),
         (
             "Handle,SKU,Price\ncup,CUP,6\ncup,CUP,7\n",
             3,
@@ -99,6 +98,13 @@ fn what_has_two_meanings_or_none_is_a_question() {
         assert_eq!(found, line, "{file}");
         assert!(reason.contains(words), "{file}: {reason}");
     }
+}
+
+#[test]
+fn a_weight_without_its_unit_is_left_out() {
+    let bowl = merged("Name;Preis;Gewicht\nBowl;5;0,5\n", &[]).remove(0);
+    assert_eq!(variants(&bowl.record), ["bowl 5.00 EUR"]);
+    assert!(bowl.remarks[0].message.text.contains("needs its unit"));
 }
 
 #[test]

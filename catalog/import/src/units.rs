@@ -15,6 +15,15 @@ pub(crate) struct Units {
 }
 
 impl Units {
+    /// Makes it a count of 0, at the same locations.
+    pub(crate) fn sell_out(&mut self) {
+        self.total = 0;
+        self.locations.values_mut().for_each(|units| *units = 0);
+        if self.locations.is_empty() {
+            self.add("", 0);
+        }
+    }
+
     pub(crate) fn add(&mut self, location: &str, units: u32) {
         self.total = self.total.saturating_add(units);
         let here = self.locations.entry(location.to_owned()).or_default();

@@ -28,6 +28,39 @@ pub(crate) fn backorder_days(text: &str) -> Result<u32, Message> {
         .ok_or_else(|| messages::out_of_range(MAX_BACKORDER_DAYS))
 }
 
+/// Whether the old shop can deliver a variant.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Availability {
+    InStock,
+    SoldOut,
+    Backorder,
+}
+
+/// Reads a status such as `out_of_stock`, `Sold out` or `https://schema.org/BackOrder`.
+pub(crate) fn availability(text: &str) -> Option<Availability> {
+    let name = text.rsplit('/').next().unwrap_or_default().to_lowercase();
+    let letters: String = name.chars().filter(|c| c.is_alphabetic()).collect();
+    Some(match letters.as_str() {
+        "instock" | "available" | "limitedavailability" | "auflager" | "vorrätig" | "lieferbar" => {
+            Availability::InStock
+        }
+        "outofstock" | "soldout" | "unavailable" | "notavailable" | "ausverkauft"
+        | "nichtauflager" | "nichtvorrätig" | "nichtlieferbar" | "épuisé" | "rupturedestock"
+        | "agotado" | "esaurito" | "uitverkocht" => Availability::SoldOut,
+        "backorder" | "onbackorder" | "preorder" | "availablefororder" => Availability::Backorder,
+        _ => return None,
+    })
+}
+
+/// The same for a column such as "In stock?", which can also have yes or no.
+pub(crate) fn in_stock(text: &str) -> Option<Availability> {
+    match flag(text) {
+        Some(true) => Some(Availability::InStock),
+        Some(false) => Some(Availability::SoldOut),
+        None => availability(text),
+    }
+}
+
 /// What a word for the status of a product means here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Status {
@@ -188,6 +221,9 @@ const PIECES: &str = "pc pcs piece pieces unit units ea stk st stück stuks piè
 pub(crate) fn units(text: &str, separators: Separators) -> Result<Option<u32>, Message> {
     if text.eq_ignore_ascii_case("not stocked") {
         return Ok(None);
+    }
+    if text.starts_with(char::is_alphabetic) && availability(text) == Some(Availability::SoldOut) {
+        return Ok(Some(0));
     }
     let number = text.trim_end_matches(|c: char| c.is_alphabetic() || matches!(c, '.' | ' '));
     let word = text[number.len()..].trim_matches(['.', ' ']).to_lowercase();

@@ -7,7 +7,7 @@ use std::{
 };
 
 use anyhow::Context;
-use catalog_api::{ProductState, messages};
+use catalog_api::{ProductState, ShopProfile, messages};
 use catalog_products::{
     database::query_failed,
     record::{ProductRecord, slug},
@@ -78,6 +78,15 @@ pub(crate) struct Writer {
     /// How many products without a handle in their file wanted each one. Two of them can have the
     /// same title.
     titles: HashMap<Key, u32>,
+    /// For each SKU of such a product, the first title. Under another one, the SKU is a duplicate.
+    first_titles: HashMap<Key, Key>,
+}
+
+/// What the shop has, beside the products of a batch.
+struct Surroundings {
+    copies: HashMap<String, String>,
+    profile: ShopProfile,
+    categories: Categories,
 }
 
 /// A product of a batch, with all that the files say about it.
@@ -98,6 +107,30 @@ struct Outcome {
     left_out: Vec<Sku>,
     /// Variants that stay counted against the files.
     kept_counted: u64,
+}
+
+impl Outcome {
+    /// The variants with units that have another SKU than their valid one in the file, each with that.
+    fn replaced_skus(&self) -> Vec<(Sku, String)> {
+        let has_units = |sku: &Sku| {
+            let mut stock = self.stock.iter();
+            stock.any(|(counted, units)| counted == sku && units.total > 0)
+        };
+        let mut replaced = Vec::new();
+        for variant in &self.record.variants {
+            if let Some(original) = &variant.original_sku
+                && Sku::parse(original).is_ok()
+                && has_units(&variant.sku)
+            {
+                let whole = match &self.record.owner {
+                    Some(owner) => goods::whole_sku(owner, original),
+                    None => original.clone(),
+                };
+                replaced.push((variant.sku.clone(), whole));
+            }
+        }
+        replaced
+    }
 }
 
 impl Product {
@@ -183,6 +216,60 @@ impl Product {
     }
 }
 
+/// The handles of the stored products that have the replaced SKUs of a batch first.
+async fn holders(
+    sql: &mut PgConnection,
+    merged: &[(Outcome, Product)],
+) -> Result<HashMap<String, String>, sqlx::Error> {
+    let mut replaced = Vec::new();
+    for (outcome, _) in merged {
+        replaced.extend(outcome.replaced_skus());
+    }
+    let skus: Vec<&str> = replaced.iter().map(|(_, sku)| sku.as_str()).collect();
+    match skus.is_empty() {
+        true => Ok(HashMap::new()),
+        false => store::handles_by_sku(sql, &skus).await,
+    }
+}
+
+/// Gives its product to each listing without a handle whose SKU an earlier import has replaced. Another
+/// product may sell that SKU.
+async fn find_replaced(
+    sql: &mut PgConnection,
+    listings: &mut [(PathBuf, Listing)],
+) -> Result<Vec<String>, sqlx::Error> {
+    let mut positions = Vec::new();
+    let mut skus = Vec::new();
+    let mut titles = Vec::new();
+    for (position, (_, listing)) in (0_i32..).zip(listings.iter()) {
+        if let (None, Some(title)) = (&listing.handle, &listing.title) {
+            for sku in listing.skus() {
+                positions.push(position);
+                skus.push(sku.to_owned());
+                titles.push(title.clone());
+            }
+        }
+    }
+    if skus.is_empty() {
+        return Ok(Vec::new());
+    }
+    // With `=`, PostgreSQL could join by title, and read all products.
+    let find = "select wanted.nth, min(handle) from unnest($1::integer[], $2::text[], $3::text[]) as wanted (nth, sku, title)
+         join product on product_skus(content) @> array[wanted.sku]
+         where content ->> 'title' is not distinct from wanted.title
+             and wanted.sku in (select variant ->> 'original_sku' from jsonb_array_elements(content -> 'variants') as variant)
+         group by wanted.nth";
+    let find = sqlx::query_as::<_, (i32, String)>(find);
+    let found = find.bind(positions).bind(skus).bind(titles);
+    let found: HashMap<i32, String> = found.fetch_all(sql).await?.into_iter().collect();
+    for (position, (_, listing)) in (0_i32..).zip(listings) {
+        if let Some(handle) = found.get(&position) {
+            listing.handle = Some(handle.clone());
+        }
+    }
+    Ok(found.into_values().collect())
+}
+
 impl Writer {
     pub(crate) fn new(
         pool: Pool,
@@ -207,6 +294,7 @@ impl Writer {
             owners: Owners::default(),
             handles: HashSet::new(),
             titles: HashMap::new(),
+            first_titles: HashMap::new(),
         }
     }
 
@@ -306,7 +394,7 @@ impl Writer {
             .await?;
         self.name(&mut sql, &mut listings).await?;
         let mut unchanged = self.still_unchanged(&mut listings)?.into_iter().peekable();
-        let mut merged = self.merge_batch(&mut sql, listings, report).await?;
+        let (mut merged, mut around) = self.merge_batch(&mut sql, listings, report).await?;
         if !self.dry_run && !self.locks && needs_locks(&merged) {
             // Staff may have edited a product since it was read.
             self.locks = true;
@@ -314,7 +402,7 @@ impl Writer {
                 .into_iter()
                 .flat_map(|(_, product)| product.listings)
                 .collect();
-            merged = self.merge_batch(&mut sql, listings, report).await?;
+            (merged, around) = self.merge_batch(&mut sql, listings, report).await?;
         }
         // An unchanged product already has its SKUs.
         let records = merged.iter().filter_map(|(outcome, product)| {
@@ -322,13 +410,14 @@ impl Writer {
                 .differs_from(&outcome.record)
                 .then_some(&outcome.record)
         });
-        let sellers = store::sellers(&mut sql, records).await?;
+        let mut sellers = store::sellers(&mut sql, records).await?;
+        let holders = holders(&mut sql, &merged).await?;
 
         let mut changes: Vec<(Option<Stored>, ProductRecord)> = Vec::new();
         let mut moved: Vec<(String, Sku)> = Vec::new();
         let mut memos: HashMap<String, Vec<u8>> = HashMap::new();
         let mut renewed: Vec<ImportMemo> = Vec::new();
-        for (outcome, product) in merged {
+        for (mut outcome, product) in merged {
             let position = product.listings.first().map(|(_, first)| first.position);
             while let Some((_, earlier)) = unchanged.next_if(|(at, _)| Some(*at) < position) {
                 self.skip(*earlier, report, stock)?;
@@ -338,13 +427,19 @@ impl Writer {
                 report.refuse(outcome.refused);
                 continue;
             }
-            match self.owners.conflict(&outcome.record, &sellers) {
-                Some(Conflict::InShop(..))
-                    if !is_last && self.conflicting.len() < MAX_CONFLICTING =>
-                {
-                    self.conflicting.extend(product.listings);
-                    continue;
-                }
+            let mut conflicts = self.owners.conflicts(&outcome.record, &sellers);
+            let may_wait = !is_last && self.conflicting.len() < MAX_CONFLICTING;
+            if may_wait && conflicts.iter().any(Conflict::is_in_shop) {
+                self.conflicting.extend(product.listings);
+                continue;
+            }
+            if let Some(replaced) = self.with_own_skus(&product, &outcome, &conflicts, &around) {
+                outcome = replaced;
+                sellers.extend(store::sellers(&mut sql, [&outcome.record].into_iter()).await?);
+                conflicts = self.owners.conflicts(&outcome.record, &sellers);
+            }
+            // A stored variant keeps its SKU.
+            match conflicts.into_iter().next() {
                 Some(Conflict::InShop(sku, owner)) => {
                     let reason = messages::sku_of_other_product(owner, &sku);
                     report.refuse(product.refuse(&sku, reason));
@@ -361,6 +456,7 @@ impl Writer {
             moved.extend(self.owners.moved(&outcome.record, &sellers));
             self.owners
                 .accept(before, &outcome.record, &outcome.left_out);
+            self.count_shared_once(&product, &mut outcome, [&holders, &sellers]);
             let is_on_sale = outcome.record.state == ProductState::Published;
             for (sku, units) in &outcome.stock {
                 stock.take(sku, units, is_on_sale)?;
@@ -395,6 +491,70 @@ impl Writer {
             return sql.commit().await.map_err(query_failed);
         }
         self.write(sql, changes, &moved, memos).await
+    }
+
+    fn shop<'a>(&'a self, around: &'a Surroundings, shared: &'a [String]) -> Shop<'a> {
+        Shop {
+            has_all_variants: self.has_all,
+            may_uncount: self.may_uncount,
+            owner: self.owner.as_ref(),
+            copies: &around.copies,
+            profile: &around.profile,
+            shared,
+        }
+    }
+
+    /// Leaves out the units of SKUs that another product has first. `in_shop`: handles by SKU.
+    fn count_shared_once(
+        &mut self,
+        product: &Product,
+        outcome: &mut Outcome,
+        in_shop: [&HashMap<String, String>; 2],
+    ) {
+        for (sku, original) in outcome.replaced_skus() {
+            let first = in_shop.iter().find_map(|handles| handles.get(&original));
+            if self
+                .owners
+                .takes_units(&original, &outcome.record.handle, first)
+            {
+                continue;
+            }
+            outcome.stock.retain(|(counted, _)| *counted != sku);
+            let rows = || {
+                product
+                    .listings
+                    .iter()
+                    .flat_map(|(_, listing)| &listing.rows)
+            };
+            let has_sku = |row: &&Row| row.sku.as_ref().is_some_and(|cell| cell.text == original);
+            let row = rows().find(has_sku).or_else(|| rows().next());
+            let reason = messages::shared_units_counted_once(&original);
+            outcome.remarks.extend(row.map(|row| row.remark(reason)));
+        }
+    }
+
+    /// Merges a product again, so that its variants get other SKUs than those of other products.
+    fn with_own_skus(
+        &self,
+        product: &Product,
+        first: &Outcome,
+        conflicts: &[Conflict],
+        around: &Surroundings,
+    ) -> Option<Outcome> {
+        let (_, listing) = product.listings.first().filter(|_| !conflicts.is_empty())?;
+        let shared = conflicts.iter().map(|one| one.sku().without_seller());
+        let shared: Vec<String> = shared.map(str::to_owned).collect();
+        let mut outcome = product.merge(self.shop(around, &shared), &around.categories)?;
+        // A product of the shop looks like this after its handle has changed in the file.
+        let in_shop = conflicts.iter().filter(|one| one.is_in_shop()).count();
+        if product.stored.is_none() && in_shop == crate::owners::sold(&first.record).count() {
+            outcome.record.state = ProductState::Draft;
+            outcome.record.publish_at = None;
+            outcome.lost.clear();
+            let row = listing.rows.first()?;
+            outcome.remarks.push(row.remark(messages::possible_copy()));
+        }
+        outcome.refused.is_empty().then_some(outcome)
     }
 
     /// Returns the unchanged products of the batch that no other rows of the import name. The others
@@ -456,7 +616,7 @@ impl Writer {
         sql: &mut PgConnection,
         listings: Vec<(PathBuf, Listing)>,
         report: &mut Report,
-    ) -> anyhow::Result<Vec<(Outcome, Product)>> {
+    ) -> anyhow::Result<(Vec<(Outcome, Product)>, Surroundings)> {
         let mut products = self.read(sql, listings).await?;
         products.retain(
             |product| match product.refuse_foreign(self.owner.as_ref()) {
@@ -471,13 +631,6 @@ impl Writer {
         let sources = sources.flat_map(|(_, listing)| listing.picture_sources());
         let copies = store::copied_pictures(sql, &sources.collect::<Vec<_>>()).await?;
         let profile = store::profile(sql).await?;
-        let shop = Shop {
-            has_all_variants: self.has_all,
-            may_uncount: self.may_uncount,
-            owner: self.owner.as_ref(),
-            copies: &copies,
-            profile: &profile,
-        };
         let mut stored = products
             .iter()
             .filter_map(|product| product.stored.as_ref());
@@ -486,8 +639,15 @@ impl Writer {
             true => Categories::read(sql).await?,
             false => Categories::default(),
         };
-        let merge = |product: Product| Some((product.merge(shop, &categories)?, product));
-        Ok(products.into_iter().filter_map(merge).collect())
+        let around = Surroundings {
+            copies,
+            profile,
+            categories,
+        };
+        let shop = self.shop(&around, &[]);
+        let merge = |product: Product| Some((product.merge(shop, &around.categories)?, product));
+        let merged = products.into_iter().filter_map(merge).collect();
+        Ok((merged, around))
     }
 
     /// `moved`: SKUs that the files give to other products, with the handles that have them now.
@@ -560,6 +720,7 @@ impl Writer {
         sql: &mut PgConnection,
         listings: &mut [(PathBuf, Listing)],
     ) -> anyhow::Result<()> {
+        let replaced = find_replaced(sql, listings).await?;
         let nameless = listings
             .iter()
             .filter(|(_, listing)| listing.handle.is_none());
@@ -583,12 +744,19 @@ impl Writer {
         }
         find_retyped(sql, listings, &mut known).await?;
         // A new product must not get the handle of one that the file names by its SKU.
-        for handle in known.values() {
+        for handle in known.values().chain(&replaced) {
             self.titles.entry(key(handle)).or_insert(1);
         }
         for (_, listing) in &mut *listings {
             if listing.handle.is_none() {
-                let found = listing.skus().find_map(|sku| known.get(sku)).cloned();
+                let title = listing.title.as_deref().map(key);
+                let is_own = |sku: &&str| {
+                    title.is_none_or(|title| {
+                        *self.first_titles.entry(key(sku)).or_insert(title) == title
+                    })
+                };
+                let own: Vec<&str> = listing.skus().filter(is_own).collect();
+                let found = own.into_iter().find_map(|sku| known.get(sku)).cloned();
                 let handle = found.unwrap_or_else(|| self.new_handle(listing));
                 listing.handle = Some(handle);
             }

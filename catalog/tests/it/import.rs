@@ -144,15 +144,12 @@ async fn store_stuck_import(database: &Database, currency: &str, file: &str) {
 async fn no_file_blocks_the_next_import() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
-    let file = "Handle,Title,Vendor,Variant Price\nvase,Vase,Ac\0me,9\nbowl,Bowl,Acme,nine\n";
+    let file = "Handle,Title,Vendor,Variant Price\nvase,Vase,Ac\0me,9\nbowl,,Acme,9\n";
     store_stuck_import(&database, "USD", file).await;
     let done = finished(&server).await;
     assert_eq!(done["report"]["new"], json!(1), "{done}");
     assert_eq!(done["report"]["refused"][0]["line"], json!(3), "{done}");
-    assert_eq!(
-        done["report"]["refused"][0]["column"], "Variant Price",
-        "{done}"
-    );
+    assert_eq!(done["report"]["refused"][0]["column"], "Handle", "{done}");
 
     store_stuck_import(&database, "a currency", file).await;
     let done = finished(&server).await;
@@ -221,7 +218,7 @@ async fn importing_twice_changes_nothing_and_a_dry_run_writes_nothing() {
     let first = report(&output);
     assert_eq!(first["new"].as_u64(), Some(3));
     assert_eq!(first["variants"].as_u64(), Some(4));
-    assert_eq!(first["refused"][0]["column"], "Variant Price");
+    assert_eq!(first["refused"][0]["column"], "Handle");
     let second = report(&database.import(fixture(), &[]));
     assert_eq!(second["new"].as_u64(), Some(0));
     assert_eq!(second["changed"].as_u64(), Some(0));
@@ -272,9 +269,10 @@ async fn a_preview_finds_the_mistakes_of_the_import() {
     let preview = import(&database, file, &["--dry-run"]);
     let done = import(&database, file, &[]);
     for report in [&preview, &done] {
-        assert_eq!(report["new"], json!(2), "{report}");
-        assert_eq!(report["refused_total"], json!(3), "{report}");
-        let lines: Vec<_> = report["refused"]
+        assert_eq!(report["new"], json!(5), "{report}");
+        assert_eq!(report["refused_total"], json!(0), "{report}");
+        assert_eq!(report["off_sale"], json!(2), "{report}");
+        let lines: Vec<_> = report["remarks"]
             .as_array()
             .unwrap()
             .iter()
@@ -285,8 +283,8 @@ async fn a_preview_finds_the_mistakes_of_the_import() {
         }
     }
 
-    // The cup gives its SKU away in the same file, so the plate can have it.
-    let file = "Handle,Title,SKU,Price\nplate,Plate,C1,7\ncup,Cup,C2,5\n";
+    // The cup gives its SKU away in the same file, so the jug can have it.
+    let file = "Handle,Title,SKU,Price\njug,Jug,C1,7\ncup,Cup,C2,5\n";
     for more in [&["--dry-run"][..], &[]] {
         let report = import(&database, file, more);
         assert_eq!(report["refused_total"], json!(0), "{report}");

@@ -44,9 +44,10 @@ async fn products_keep_their_order_and_their_skus() {
         &(mugs(2_100) + "cup,Cup,MUG-2000,7\n"),
     );
     let report = report(&database.import(&file, &[]));
-    assert_eq!(report["new"], 2_100, "{report}");
-    assert_eq!(report["refused"][0]["line"], 2_102, "{report}");
-    let expected: Vec<_> = (1..=2_100).map(|nth| (format!("mug-{nth}"), 500)).collect();
+    assert_eq!(report["new"], 2_101, "{report}");
+    assert_eq!(report["remarks"][0]["line"], 2_102, "{report}");
+    let mut expected: Vec<_> = (1..=2_100).map(|nth| (format!("mug-{nth}"), 500)).collect();
+    expected.push(("cup".to_owned(), 700));
     assert_eq!(stored(&database).await, expected);
 }
 

@@ -44,6 +44,55 @@ async fn on_sale(database: &Database, sku: &str) -> VariantRecord {
 }
 
 #[tokio::test]
+async fn the_units_of_a_sku_that_products_share_count_once() {
+    let database = Database::create().await;
+    let out = tempfile::NamedTempFile::new().unwrap();
+    let stock = |file: &str| {
+        let report = import(
+            &database,
+            file,
+            &["--stock-out", out.path().to_str().unwrap()],
+        );
+        assert_eq!(report["refused_total"], 0, "{report}");
+        let lines = std::fs::read_to_string(out.path()).unwrap();
+        Value::from_iter(lines.lines().map(|line| line.parse::<Value>().unwrap()))
+    };
+    let file = "Handle,Title,Size,SKU,Price,Quantity\nred,Red,S,X,9,5\nred,,M,X,9,5\n\
+        blue,Blue,S,X,9,5\nblue,,M,X,9,5\ngreen,Green,S,X,9,5\n";
+    for _ in 0..2 {
+        assert_eq!(stock(file), json!([{"sku": "red:s", "quantity": 5}]));
+    }
+    let corrected = "Handle,Title,Size,SKU,Price,Quantity\nred,Red,S,X,9,2\n";
+    assert_eq!(stock(corrected), json!([{"sku": "red:s", "quantity": 2}]));
+}
+
+#[tokio::test]
+async fn products_without_handles_that_share_a_sku_stay_apart() {
+    let database = Database::create().await;
+    let file = |rows: &str| format!("Item Name,Variation Name,SKU,Price\n{rows}\n");
+    let first = import(&database, &file("Red,S,X,9\nBlue,S,X,7"), &[]);
+    assert_eq!(first["new"], 2, "{first}");
+    let sorted = import(&database, &file("Blue,S,X,7\nRed,S,X,9"), &[]);
+    assert_eq!(sorted["unchanged"], 2, "{sorted}");
+}
+
+#[tokio::test]
+async fn a_draft_that_goes_on_sale_as_another_kind_is_announced() {
+    let database = Database::create().await;
+    let mut sql = PgConnection::connect(&database.url).await.unwrap();
+    for (cells, expected) in [
+        ("draft,licence_key", None),
+        ("active,counted", Some("counted")),
+    ] {
+        let file = format!("Handle,Title,SKU,Price,Status,Variant Supply\napp,App,A,9,{cells}\n");
+        import(&database, &file, &[]);
+        let due = sqlx::query_scalar("select supply from sku_kind where is_due");
+        let due: Option<String> = due.fetch_optional(&mut sql).await.unwrap();
+        assert_eq!(due.as_deref(), expected);
+    }
+}
+
+#[tokio::test]
 async fn the_kinds_of_shopify_keep_their_limits_and_a_free_variant_is_named() {
     let database = Database::create().await;
     let (report, stock) = with_stock(&database, "shopify-kinds.csv");
@@ -87,6 +136,29 @@ async fn a_course_keeps_its_seats_and_stock_files_add_no_units() {
 }
 
 #[tokio::test]
+async fn products_that_share_a_sku_arrive_and_count_its_units_once() {
+    let shopify = "Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Price,Variant Inventory Qty\n\
+        red,Red,Size,S,SHIRT,20,5\nblue,Blue,Size,S,SHIRT,20,5\n";
+    let without_handles = "Item Name,Variation Name,SKU,Price,Current Quantity\nRed,S,SHIRT,20,5\nBlue,S,SHIRT,20,5\n";
+    for file in [shopify, without_handles] {
+        let database = Database::create().await;
+        let out = tempfile::NamedTempFile::new().unwrap();
+        for count in ["new", "unchanged"] {
+            let report = import(
+                &database,
+                file,
+                &["--stock-out", out.path().to_str().unwrap()],
+            );
+            assert_eq!(report[count], 2, "{report}");
+            let stock = std::fs::read_to_string(&out).unwrap();
+            assert_eq!(stock, "{\"quantity\":5,\"sku\":\"SHIRT\"}\n");
+        }
+        let blue = on_sale(&database, "blue:s").await;
+        assert_eq!(blue.original_sku.as_deref(), Some("SHIRT"));
+    }
+}
+
+#[tokio::test]
 async fn a_truncated_feed_archives_nothing() {
     let database = Database::create().await;
     assert_eq!(with_stock(&database, "feed-whole.xml").0["new"], 4);
@@ -127,13 +199,13 @@ async fn a_sale_begins_on_the_day_of_the_shop() {
 #[tokio::test]
 async fn a_time_for_backorders_is_a_number_of_days() {
     let database = Database::create().await;
-    for (days, refused) in [("365", 0), ("0", 1), ("366", 1), ("soon", 1)] {
+    for (days, remarks) in [("365", 0), ("0", 1), ("366", 1), ("soon", 1)] {
         let file = format!(
             "Handle,Title,Variant SKU,Variant Price,Variant Supply,Variant Backorder Days\nstool,Stool,STOOL,20,on_order,{days}\n"
         );
         assert_eq!(
-            import(&database, &file, &[])["refused_total"],
-            refused,
+            import(&database, &file, &[])["remarks_total"],
+            remarks,
             "{days}"
         );
         assert_eq!(on_sale(&database, "STOOL").await.backorder_days, Some(365));

@@ -256,15 +256,16 @@ async fn a_sku_moves_between_products_in_one_import() {
     seller("b").await;
     assert_eq!(shop.import(&back, &[])["unchanged"], 2);
 
-    // Two products cannot sell the same SKU. Each import reports that until one of them gives it
-    // up.
+    // Two products cannot sell the same SKU, so the one that has it keeps it.
     let both = format!("{header}{a}a{moving}{b}b{moving}");
-    for _ in 0..2 {
-        let refused = shop.import(&both, &[]);
-        assert_eq!(refused["refused_total"], json!(1), "{refused}");
-        assert_eq!(refused["refused"][0]["sku"], json!("X"), "{refused}");
-        assert_eq!(refused["refused"][0]["line"], json!(3), "{refused}");
-    }
-    shop.import(format!("{header}{a}a{moving}{b}"), &[]);
-    seller("a").await;
+    let shared = shop.import(&both, &[]);
+    assert_eq!(shared["refused_total"], json!(0), "{shared}");
+    assert_eq!(shared["remarks"][0]["sku"], json!("X"), "{shared}");
+    assert_eq!(shared["remarks"][0]["line"], json!(3), "{shared}");
+    until("the generated SKU", async || {
+        shop.priced(&["a:m"]).await.len() == 1
+    })
+    .await;
+    seller("b").await;
+    assert_eq!(shop.import(&both, &[])["unchanged"], 2);
 }

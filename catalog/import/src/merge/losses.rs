@@ -37,14 +37,6 @@ fn is_free(record: &ProductRecord, variant: &VariantRecord) -> bool {
     record.sells(variant) && (is_zero || variant.prices.values().any(|amount| *amount == 0))
 }
 
-fn is_unlimited(variant: &VariantRecord) -> bool {
-    match variant.supply {
-        Supply::Counted | Supply::LicenceKey => false,
-        Supply::OnOrder => variant.backorder_limit.is_none(),
-        Supply::Download | Supply::GiftCard => true,
-    }
-}
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(crate) struct Lost {
     pub(crate) line: u64,
@@ -80,12 +72,12 @@ impl Merger<'_> {
                 found.push((row, variant.sku.clone(), Loss::Free));
             }
             let had_limit = || match known {
-                Some((_, known)) => !is_unlimited(known),
+                Some((_, known)) => known.has_limit(),
                 None => self.listing.variants.iter().any(|listed| {
                     listed.row == row && listed.units.as_ref().is_some_and(|units| units.total > 0)
                 }),
             };
-            if is_unlimited(variant) && had_limit() {
+            if !variant.has_limit() && had_limit() {
                 found.push((row, variant.sku.clone(), Loss::Unlimited));
             }
         }

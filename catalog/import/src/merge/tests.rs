@@ -141,35 +141,91 @@ fn merged_over(shop: &str, file: &str) -> Merged {
     merged(file, &imported(shop)).remove(0)
 }
 
+/// The columns of the cells that are left out.
+fn skipped(merged: &Merged) -> Vec<&str> {
+    let remarks = merged.remarks.iter();
+    let columns = remarks.filter_map(|remark| remark.message.params.get("column")?.as_str());
+    columns.collect()
+}
+
 #[test]
-fn a_wrong_cell_refuses_the_product() {
-    for (cells, column) in [
-        (
-            "vase,Vase,V-S,about ten,300,S,active,true,1,",
-            "Variant Price",
-        ),
-        ("vase,Vase,V-S,10,heavy,S,active,true,1,", "Variant Grams"),
-        ("vase,Vase,V-S,10,300,S,resting,true,1,", "Status"),
-        ("vase,Vase,V-S,10,300,S,active,perhaps,1,", "Published"),
-        (
-            "vase,Vase,V-S,10,300,S,active,true,lots,",
-            "Variant Inventory Qty",
-        ),
-        ("vase,Vase,2.56E+12,10,300,S,active,true,1,", "Variant SKU"),
-        ("vase,Vase,V-X,10,300,,active,true,1,", "Variant SKU"),
-        (
-            "vase,Vase,V-S,200000000,300,S,active,true,1,",
-            "Variant Price",
-        ),
+fn a_bad_cell_costs_that_cell_and_a_doubt_makes_a_draft() {
+    let header = "Handle,Title,SKU,Price,Grams,Status,Published,Quantity,Vendor,Tags,Compare at price,Taxable";
+    let good = "vase,Vase,V-S,10,300,active,true,1,Halden,tall,12,true";
+    let long = "long ".repeat(200);
+    let shop = imported(format!("{header}\n{good}\n"));
+    for (column, text, is_draft) in [
+        ("Grams", "light", false),
+        ("SKU", "2.56E+12", false),
+        ("Vendor", long.as_str(), false),
+        ("Vendor", "#N/A", false),
+        ("Compare at price", "more", false),
+        ("Price", "about ten", true),
+        ("Price", "200000000", true),
+        ("Price", "#REF!", true),
+        ("Quantity", "lots", true),
+        ("Status", "resting", true),
+        ("Published", "perhaps", true),
+        ("Taxable", "partly", true),
     ] {
-        let header = "Handle,Title,Variant SKU,Variant Price,Variant Grams,Option1 Value,Status,Published,Variant Inventory Qty,Vendor";
-        let merged = after(&format!("{header}\n{cells}\n"));
+        let cells = header.split(',').zip(good.split(','));
+        let cells = cells.map(|(name, cell)| if name == column { text } else { cell });
+        let file = format!("{header}\n{}\n", Vec::from_iter(cells).join(","));
+        let new = merged(&file, &[]).remove(0);
+        assert_eq!(new.refused, [], "{file}");
+        assert_eq!(skipped(&new), [column], "{file}");
+        assert_eq!(new.record.state == ProductState::Draft, is_draft, "{file}");
+        // A product on sale keeps its own value.
+        let known = merged(&file, &shop).remove(0);
+        assert_eq!(known.refused, [], "{file}");
+        assert_eq!(known.record, shop[0], "{file}");
+    }
+}
+
+#[test]
+fn variants_with_different_taxes_arrive_as_a_draft() {
+    let file = "Handle,Title,Size,Price,Taxable\ncap,Cap,S,9,true\ncap,,M,9,false\n";
+    let cap = merged(file, &[]).remove(0);
+    assert_eq!(cap.refused, []);
+    assert_eq!(skipped(&cap), ["Taxable"]);
+    assert_eq!(cap.record.state, ProductState::Draft);
+    assert_eq!(cap.record.variants.len(), 2);
+}
+
+#[test]
+fn a_new_variant_with_another_tax_gets_no_price() {
+    let file = "Handle,Title,Size,Price,Taxable\ncap,Cap,S,9,true\n";
+    let cap = merged_over(file, &format!("{file}cap,,M,9,false\n"));
+    assert_eq!(cap.refused, []);
+    assert_eq!(cap.record.state, ProductState::Published);
+    let priced = cap.record.variants.iter().map(|one| one.price.is_some());
+    assert_eq!(Vec::from_iter(priced), [true, false]);
+}
+
+#[test]
+fn a_list_without_titles_refuses_its_wrong_rows() {
+    for (cells, column) in [
+        ("V-S,about ten,1", "Price"),
+        ("V-S,200000000,1", "Price"),
+        ("V-S,10,lots", "Quantity"),
+        ("V-X,10,1", "SKU"),
+    ] {
+        let merged = after(&format!("Handle,SKU,Price,Quantity\nvase,{cells}\n"));
         let named: Vec<_> = merged
             .refused
             .iter()
             .map(|refused| (refused.line, refused.column.as_str()))
             .collect();
         assert_eq!(named, [(2, column)], "{cells}");
+    }
+}
+
+#[test]
+fn the_units_of_a_shared_sku_count_once() {
+    let file = "Handle,Title,Size,SKU,Price,Quantity\ncap,Cap,S,CAP,9,5\ncap,,M,CAP,9,5\n";
+    for shop in [Vec::new(), imported(file)] {
+        let products = merged(file, &shop);
+        assert_eq!(Vec::from_iter(stock(&products)), [("cap:s", 5)]);
     }
 }
 
@@ -292,7 +348,7 @@ fn goods_without_counted_stock_stay_on_sale() {
     let untracked = "shirt,Shirt,S-1,,deny,0,9,true,false\nsong,Song,S-2,,continue,,9,false,false\ncard,Card,S-3,,deny,,9,false,true\n";
     assert_eq!(
         kinds(untracked, &[]),
-        [Supply::OnOrder, Supply::Download, Supply::GiftCard]
+        [Supply::OnOrder, Supply::OnOrder, Supply::GiftCard]
     );
     let tracked = "sail,Sail,S-4,shopify,continue,0,9,true,false\nlamp,Lamp,S-5,shopify,deny,5,9,true,false\npot,Pot,S-6,,deny,5,9,true,false\n";
     assert_eq!(
@@ -336,7 +392,7 @@ fn a_variant_that_the_shop_counts_stays_counted() {
     let confirmed = merged_as(&file, &shop, true);
     assert_eq!(
         supplies(&confirmed),
-        [Supply::OnOrder, Supply::Download, Supply::OnOrder]
+        [Supply::OnOrder, Supply::OnOrder, Supply::OnOrder]
     );
 }
 

@@ -63,6 +63,10 @@ impl Merger<'_> {
         };
         let column = cell(row).map_or(column, |cell| &cell.column);
         let refused = row.refuse(column, reason);
+        self.add_refusal(refused);
+    }
+
+    fn add_refusal(&mut self, refused: Refused) {
         let is_known =
             |known: &Refused| known.line == refused.line && known.column == refused.column;
         if !self.merged.refused.iter().any(is_known) {
@@ -111,20 +115,28 @@ impl Merger<'_> {
         }
     }
 
+    /// Names the cell from which a field of the product comes.
+    pub(super) fn cell_of(&self, place: &FieldPath, reason: Message) -> Option<Refused> {
+        let row = match place {
+            FieldPath::Variant(nth, ..) => self.rows.get(*nth).copied().flatten(),
+            _ => None,
+        };
+        let (column, cell) = column(place);
+        let rows = &self.listing.rows;
+        let first = || {
+            let has_text = |row: &Row| cell(row).is_some_and(|cell| !cell.is_empty());
+            rows.iter().position(has_text)
+        };
+        let row = rows.get(row.or_else(first).unwrap_or_default())?;
+        Some(row.refuse(cell(row).map_or(column, |cell| &cell.column), reason))
+    }
+
     /// The form for products has the same rules.
     pub(super) fn check(&mut self) {
         for Violation { place, reason } in rules::violations(&self.merged.record) {
-            let row = match &place {
-                FieldPath::Variant(nth, ..) => self.rows.get(*nth).copied().flatten(),
-                _ => None,
-            };
-            let (column, cell) = column(&place);
-            let first = || {
-                let has_text = |row: &Row| cell(row).is_some_and(|cell| !cell.is_empty());
-                self.listing.rows.iter().position(has_text)
-            };
-            let row = row.or_else(first).unwrap_or_default();
-            self.refuse(row, cell, column, reason);
+            if let Some(refused) = self.cell_of(&place, reason) {
+                self.add_refusal(refused);
+            }
         }
     }
 

@@ -78,7 +78,14 @@ impl Merger<'_> {
                 variant.sku = sku;
                 variant.original_sku = None;
             }
-            _ => variant.original_sku = Some(text.clone()),
+            _ => {
+                if is_renamed && self.shared.contains(text) {
+                    let remark = messages::duplicate_sku_replaced(text, &variant.sku);
+                    let row = &self.listing.rows[listed.row];
+                    self.merged.remarks.push(row.remark(remark));
+                }
+                variant.original_sku = Some(text.clone());
+            }
         }
     }
 
@@ -143,6 +150,8 @@ impl Merger<'_> {
         variant: &mut VariantRecord,
         listed: &ListedVariant,
     ) -> bool {
+        let was_untracked = !variant.is_tracked() && !variant.supply.is_digital();
+        let had_limit = variant.has_limit();
         let supply = variant.supply;
         let limit = variant.backorder_limit;
         let before = variant.price;
@@ -154,14 +163,17 @@ impl Merger<'_> {
             let row = &self.listing.rows[listed.row];
             self.merged.remarks.push(row.remark(text));
         }
-        let keeps_limit = supply == Supply::Counted
-            && variant.supply != Supply::Counted
-            && listed.supply.is_none()
-            && !self.may_uncount;
+        let keeps_limit =
+            had_limit && !variant.has_limit() && listed.supply.is_none() && !self.may_uncount;
         if keeps_limit {
             variant.supply = supply;
             variant.backorder_limit = limit;
             self.merged.kept_counted += 1;
+        }
+        if was_untracked && variant.is_tracked() && listed.supply.is_none() {
+            let row = &self.listing.rows[listed.row];
+            let remark = messages::now_tracked(&variant.sku);
+            self.merged.remarks.push(row.remark(remark));
         }
         variant.fit_to_supply();
         keeps_limit
@@ -171,12 +183,8 @@ impl Merger<'_> {
     fn update(&self, variant: &mut VariantRecord, listed: &ListedVariant) {
         set_prices(variant, listed);
         variant.weight_g = listed.weight_g.unwrap_or(variant.weight_g);
-        let supply = listed.goods.supply(variant.supply);
-        let limit = variant.backorder_limit.filter(|_| supply == variant.supply);
-        (variant.supply, variant.backorder_limit) = listed.supply.unwrap_or((supply, limit));
-        if let Some(needs_shipping) = listed.goods.needs_shipping {
-            variant.no_shipping = !needs_shipping;
-        }
+        let units = listed.units.as_ref().map(|units| units.total);
+        listed.goods.apply(listed.supply, units, variant);
         listed
             .backorder_days
             .clone()

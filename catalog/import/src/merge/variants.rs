@@ -19,10 +19,11 @@ enum Target {
 }
 
 impl Merger<'_> {
-    /// Returns whether only one row of the file has this SKU.
+    /// Returns whether only one row of the file has this SKU, and no other product.
     pub(super) fn is_own_sku(&self, sku: &str) -> bool {
         let same = |variant: &&ListedVariant| variant.sku.as_deref() == Some(sku);
         self.listing.variants.iter().filter(same).count() == 1
+            && !self.shared.iter().any(|shared| shared == sku)
     }
 
     fn target(&self, listed: &ListedVariant, known: &[VariantRecord]) -> Result<Target, Message> {
@@ -74,7 +75,7 @@ impl Merger<'_> {
         }
     }
 
-    /// Takes the units of a file that only counts them. The product stays as it is.
+    /// Takes the units of a file that only counts them. It changes nothing but untracked variants.
     pub(super) fn counts(&mut self) {
         let known = self.merged.record.variants.clone();
         self.rows = vec![None; known.len()];
@@ -86,7 +87,12 @@ impl Merger<'_> {
             };
             match self.rows[at].replace(listed.row) {
                 Some(first) => self.refuse_double(listed.row, first),
-                None => self.count(&known[at], listed),
+                None => {
+                    let mut variant = known[at].clone();
+                    self.update_stored(&mut variant, listed);
+                    self.count(&variant, listed);
+                    self.merged.record.variants[at] = variant;
+                }
             }
         }
     }
@@ -137,6 +143,7 @@ impl Merger<'_> {
             Sku::parse(sku).ok()
         });
         taken.extend(listed_skus);
+        taken.extend(self.shared.iter().filter_map(|sku| Sku::parse(sku).ok()));
         // The row and the new form of each stored variant, and the new variants.
         let mut changed: Vec<Option<(usize, VariantRecord)>> = vec![None; known.len()];
         let mut order: Vec<usize> = Vec::new();
@@ -235,14 +242,28 @@ impl Merger<'_> {
         }
     }
 
+    /// The SKU of a row, if an earlier variant of the product has it too.
+    fn repeated_sku<'l>(&self, listed: &'l ListedVariant) -> Option<&'l str> {
+        let sku = listed.sku.as_deref()?;
+        let mut all = self.listing.variants.iter();
+        let first = all.find(|other| other.sku.as_deref() == Some(sku))?;
+        (first.row != listed.row).then_some(sku)
+    }
+
     fn count(&mut self, variant: &VariantRecord, listed: &ListedVariant) {
+        let Some(units) = &listed.units else { return };
+        let row = &self.listing.rows[listed.row];
         // The shop itself knows how many licence keys it has.
-        if let Some(units) = listed
-            .units
-            .clone()
-            .filter(|_| !variant.supply.is_digital())
-        {
-            self.merged.stock.push((variant.sku.clone(), units));
+        let is_counted = variant.is_tracked() && !variant.supply.is_digital();
+        let shared = self.repeated_sku(listed).filter(|_| units.total > 0);
+        if let Some(sku) = shared.filter(|_| is_counted) {
+            let remark = messages::shared_units_counted_once(sku);
+            self.merged.remarks.push(row.remark(remark));
+        } else if is_counted {
+            self.merged.stock.push((variant.sku.clone(), units.clone()));
+        } else if (units.total > 0 || listed.goods.is_limited()) && !variant.has_limit() {
+            let remark = messages::units_without_effect(&variant.sku);
+            self.merged.remarks.push(row.remark(remark));
         }
     }
 }

@@ -5,6 +5,7 @@ use catalog_products::rules::{MAX_TEXT, MAX_VARIANTS};
 
 use super::Source;
 use crate::{
+    goods::Goods,
     header::{Cell, Cells, Dictionary},
     row::{ImageCells, OptionCells, Row, RowKind},
     values,
@@ -134,7 +135,13 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let is_single = variations.len() == 1;
     let price = cells.get("price").map(capped);
     let currency = cells.get("currency code").map(capped);
+    // The variations share the quantity, so each has a limit.
+    let goods = Goods {
+        is_tracked: cells.filled("quantity").map(|_| true),
+        ..Goods::default()
+    };
     let row = |(nth, options)| Row {
+        goods,
         kind: RowKind::Variant,
         options: Vec::clone(options),
         sku: sku(nth),

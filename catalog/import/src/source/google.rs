@@ -1,15 +1,17 @@
 //! Feeds for Google Merchant Center. They have one row for each variant.
 
 use catalog_api::messages;
+use texts::number::Separators;
 
 use super::Source;
 use crate::{
+    goods::Goods,
     header::{Cell, Cells, Dictionary},
     row::{ImageCells, OptionCells, Row},
     sale, values,
 };
 
-const COLUMNS: [(&str, &str); 22] = [
+const COLUMNS: [(&str, &str); 23] = [
     ("id", "offer id"),
     ("title", ""),
     ("description", ""),
@@ -17,6 +19,10 @@ const COLUMNS: [(&str, &str); 22] = [
     ("image link", ""),
     ("additional image link", "additional image link #"),
     ("availability", ""),
+    (
+        "quantity",
+        "sell on google quantity|quantity to sell on facebook|inventory",
+    ),
     ("price", ""),
     ("sale price", ""),
     ("sale price effective date", ""),
@@ -103,6 +109,9 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let picture = |src: Cell| ImageCells { src, alt: None };
     // Google's own categories can be numbers.
     let is_name = |cell: &Cell| !cell.text.bytes().all(|byte| byte.is_ascii_digit());
+    // Some feeds have the size of a package there.
+    let is_count = |cell: &Cell| values::units(&cell.text, Separators::UNKNOWN).is_ok();
+    let availability = cells.filled("availability");
     vec![Row {
         handle: cells.filled("link").as_ref().and_then(handle),
         title: cells.get("title"),
@@ -118,6 +127,8 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
             false => Vec::new(),
         },
         sku: cells.get("id"),
+        quantity: cells.get("quantity").filter(is_count),
+        goods: Goods::default().with(availability.and_then(|cell| values::in_stock(&cell.text))),
         remarks: prices.remark.into_iter().collect(),
         price: prices.price,
         compare_at: prices.compare_at,

@@ -5,13 +5,14 @@ use catalog_api::{ProductState, messages};
 
 use super::{ABOVE, Source, woocommerce};
 use crate::{
+    goods::Goods,
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, ImageCells, OptionCells, Row, RowKind},
+    row::{ImageCells, OptionCells, Row, RowKind},
     sale, values,
     values::Status,
 };
 
-const COLUMNS: [(&str, &str); 24] = [
+const COLUMNS: [(&str, &str); 28] = [
     ("special price from date", ""),
     ("special price to date", ""),
     ("sku", ""),
@@ -33,6 +34,10 @@ const COLUMNS: [(&str, &str); 24] = [
     ("additional attributes", ""),
     ("qty", ""),
     ("is in stock", ""),
+    ("manage stock", ""),
+    ("use config manage stock", ""),
+    ("backorders", "allow backorders"),
+    ("use config backorders", ""),
     ("configurable variations", ""),
     ("configurable variation labels", ""),
     ("manufacturer", ""),
@@ -80,7 +85,7 @@ const IGNORED: [&str; 38] = [
     "associated skus",
 ];
 
-const FIRST_COLUMNS: [(&str, &str); 21] = [
+const FIRST_COLUMNS: [(&str, &str); 26] = [
     ("special price from date", "special from date"),
     ("special price to date", "special to date"),
     ("sku", ""),
@@ -98,6 +103,11 @@ const FIRST_COLUMNS: [(&str, &str); 21] = [
     ("url key", ""),
     ("image", ""),
     ("qty", ""),
+    ("is in stock", ""),
+    ("manage stock", ""),
+    ("use config manage stock", ""),
+    ("backorders", "allow backorders"),
+    ("use config backorders", ""),
     ("manufacturer", ""),
     ("super products sku", ""),
     ("super attribute code", ""),
@@ -275,15 +285,33 @@ fn is_taxed(class: Cell) -> Cell {
     class.with(is_taxed.to_string())
 }
 
-fn goods(kind: Option<Cell>) -> Goods {
+/// A setting of the product, unless it uses that of the shop, which the file lacks.
+fn own_setting(cells: &Cells<'_>, name: &str) -> Option<bool> {
+    let setting = cells.filled(name)?;
+    let is_of_shop = cells.filled(&format!("use config {name}"));
+    let is_of_shop = is_of_shop.is_some_and(|cell| values::flag(&cell.text) == Some(true));
+    // Backorders are 2 if the shop tells its customers.
+    (!is_of_shop).then(|| values::flag(&setting.text) != Some(false))
+}
+
+fn goods(cells: &Cells<'_>, kind: Option<Cell>) -> Goods {
     let kind = kind.unwrap_or_default().text;
-    Goods {
+    let is_download = kind == "downloadable";
+    let is_tracked = own_setting(cells, "manage stock");
+    // Magento ignores the status of untracked goods, and takes no backorder of others that are out of stock.
+    let status = cells
+        .filled("is in stock")
+        .filter(|_| is_tracked != Some(false));
+    let goods = Goods {
         is_gift_card: (kind == "giftcard").then_some(true),
-        needs_shipping: ["virtual", "downloadable"]
-            .contains(&kind.as_str())
-            .then_some(false),
-        is_counted: None,
-    }
+        is_download,
+        needs_shipping: (is_download || kind == "virtual").then_some(false),
+        is_tracked,
+        ..Goods::default()
+    };
+    let mut goods = goods.with(status.and_then(|cell| values::in_stock(&cell.text)));
+    goods.allows_backorders = goods.allows_backorders.or(own_setting(cells, "backorders"));
+    goods
 }
 
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
@@ -316,7 +344,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         published: cells.filled("product online").map(is_online),
         sku: cells.get("sku"),
         quantity: cells.get("qty"),
-        goods: goods(cells.filled("product type")),
+        goods: goods(cells, cells.filled("product type")),
         remarks: prices.remark.into_iter().collect(),
         price: prices.price,
         compare_at: prices.compare_at,
@@ -369,7 +397,7 @@ fn first_rows(cells: &Cells<'_>) -> Vec<Row> {
             published: cells.filled("status").map(is_online),
             sku: cells.get("sku"),
             quantity: cells.get("qty"),
-            goods: goods(cells.filled("type")),
+            goods: goods(cells, cells.filled("type")),
             remarks: prices.remark.into_iter().collect(),
             price: prices.price,
             compare_at: prices.compare_at,

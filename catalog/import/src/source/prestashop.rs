@@ -4,12 +4,13 @@ use catalog_api::messages;
 
 use super::Source;
 use crate::{
+    goods::Goods,
     header::{Cell, Cells, Dictionary},
     row::{ImageCells, Row},
     values,
 };
 
-const COLUMNS: [(&str, &str); 18] = [
+const COLUMNS: [(&str, &str); 21] = [
     (
         "product id",
         "id product|id|id du produit|id producto|produkt id|id prodotto",
@@ -41,6 +42,18 @@ const COLUMNS: [(&str, &str); 18] = [
     ("upc", ""),
     ("weight", "poids|peso|gewicht"),
     ("quantity", "quantité|cantidad|menge|quantità"),
+    (
+        "available for order",
+        "available for order 0 no 1 yes|disponible à la commande 0 non 1 oui|disponible para pedidos 0 no 1 sí",
+    ),
+    (
+        "out of stock action",
+        "action when out of stock|out of stock|action en cas de rupture de stock",
+    ),
+    (
+        "virtual product",
+        "virtual product 0 no 1 yes|is virtual|produit dématérialisé",
+    ),
     (
         "summary",
         "short description|résumé|resumen|zusammenfassung|riepilogo",
@@ -88,6 +101,18 @@ fn category(cells: &Cells<'_>) -> Option<Cell> {
     Some(categories.with(last))
 }
 
+fn goods(cells: &Cells<'_>) -> Goods {
+    let flag = |name: &str| values::flag(&cells.filled(name)?.text);
+    let is_sold_out = flag("available for order") == Some(false);
+    let goods = Goods {
+        needs_shipping: flag("virtual product").and_then(|is_virtual| is_virtual.then_some(false)),
+        // 0 denies orders, 1 allows them, and 2 is the setting of the shop.
+        allows_backorders: flag("out of stock action").filter(|_| !is_sold_out),
+        ..Goods::default()
+    };
+    goods.with(is_sold_out.then_some(values::Availability::SoldOut))
+}
+
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let pictures = cells.filled("image urls x y z").map(|urls| {
         let each = values::list(&urls.text).into_iter();
@@ -111,6 +136,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         published: cells.get("active 0 1"),
         sku: cells.get("reference"),
         quantity: cells.get("quantity"),
+        goods: goods(cells),
         price: cells
             .filled("price tax included")
             .or_else(|| cells.get("price tax excluded")),

@@ -5,13 +5,14 @@ use catalog_api::messages;
 
 use super::{Source, woocommerce};
 use crate::{
+    goods::Goods,
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, ImageCells, OptionCells, Row},
+    row::{ImageCells, OptionCells, Row},
     sale, values,
 };
 
 /// The English names are also those to which a merchant can assign columns.
-const COLUMNS: [(&str, &str); 45] = [
+const COLUMNS: [(&str, &str); 48] = [
     ("handle", "url handle|slug|permalink"),
     (
         "title",
@@ -57,7 +58,7 @@ const COLUMNS: [(&str, &str); 45] = [
     ),
     (
         "quantity",
-        "variant inventory qty|inventory quantity|qty|stock|stock quantity|on hand|inventory|menge|bestand|lagerbestand|anzahl|lager|\
+        "variant inventory qty|inventory quantity|qty|stock|stock quantity|on hand|inventory|available quantity|quantity available|quantity in stock|units in stock|menge|bestand|lagerbestand|anzahl|lager|\
          quantité|cantidad|existencias|inventario|quantità|giacenza|quantidade|estoque|aantal|voorraad|ilość|stan|количество|остаток|在庫数",
     ),
     (
@@ -115,6 +116,15 @@ const COLUMNS: [(&str, &str); 45] = [
     (
         "inventory policy",
         "variant inventory policy|continue selling when out of stock",
+    ),
+    (
+        "tracked",
+        "track inventory|track quantity|track stock|manage stock",
+    ),
+    ("backorders", "allow backorders|backorders allowed"),
+    (
+        "availability",
+        "stock status|in stock|verfügbarkeit|lagerstatus|disponibilité",
     ),
     ("requires shipping", "variant requires shipping"),
     ("gift card", ""),
@@ -281,21 +291,29 @@ fn addresses(cell: Cell) -> Vec<Cell> {
 
 fn goods(cells: &Cells<'_>) -> Goods {
     let flag = |name: &str| values::flag(&cells.filled(name)?.text);
-    // Shopify writes the policy of every variant, and no tracker for those that nobody counts.
-    let is_counted = cells.filled("inventory policy").map(|policy| {
+    let allows_backorders = cells
+        .filled("inventory policy")
+        .map(|policy| {
+            policy.text.eq_ignore_ascii_case("continue") || values::flag(&policy.text) == Some(true)
+        })
+        .or_else(|| flag("backorders"));
+    // Shopify writes a policy and a 0 for every variant, and no tracker for those that nobody counts.
+    let is_tracked = cells.has_column("inventory tracker").then(|| {
         let has_units = |units: Cell| !units.text.starts_with(['0', '-']);
-        let is_tracked = !cells.has_column("inventory tracker")
-            || cells.filled("inventory tracker").is_some()
-            || cells.filled("quantity").is_some_and(has_units);
-        let sells_on = policy.text.eq_ignore_ascii_case("continue")
-            || values::flag(&policy.text) == Some(true);
-        is_tracked && !sells_on
+        let has_tracker = |tracker: Cell| values::flag(&tracker.text) != Some(false);
+        cells.filled("inventory tracker").is_some_and(has_tracker)
+            || allows_backorders != Some(true) && cells.filled("quantity").is_some_and(has_units)
     });
-    Goods {
+    let goods = Goods {
         is_gift_card: flag("gift card"),
         needs_shipping: flag("requires shipping"),
-        is_counted,
-    }
+        is_tracked: is_tracked.or_else(|| flag("tracked")),
+        allows_backorders,
+        ..Goods::default()
+    };
+    let availability = cells.filled("availability");
+    let availability = availability.and_then(|cell| values::in_stock(&cell.text));
+    goods.with(availability.or_else(|| values::availability(&cells.filled("status")?.text)))
 }
 
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
@@ -325,7 +343,9 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
             .or_else(|| cells.get("category")),
         tags: cells.get("tags"),
         published: cells.get("published"),
-        status: cells.get("status"),
+        status: cells
+            .get("status")
+            .filter(|status| values::availability(&status.text).is_none()),
         options: options(cells),
         sku: cells.get("sku"),
         quantity: cells.get("quantity"),

@@ -60,7 +60,7 @@ pub(super) fn source() -> Source {
         rows,
         join,
         remark: Some(
-            "This file changes no products. After the import, you can set the stock of its locations",
+            "This file only counts stock. After the import, you can set the stock of its locations",
         ),
     }
 }

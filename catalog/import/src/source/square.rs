@@ -4,12 +4,13 @@ use catalog_api::messages;
 
 use super::{Source, woocommerce};
 use crate::{
+    goods::Goods,
     header::{Cell, Cells, Dictionary},
-    row::{Goods, OptionCells, Row, UnitsAt},
+    row::{OptionCells, Row, UnitsAt},
     sale, values,
 };
 
-const COLUMNS: [(&str, &str); 22] = [
+const COLUMNS: [(&str, &str); 24] = [
     ("reference handle", ""),
     ("token", ""),
     ("item name", "name"),
@@ -29,9 +30,11 @@ const COLUMNS: [(&str, &str); 22] = [
     ("price", ""),
     ("online sale price", ""),
     ("archived", ""),
+    ("sellable", ""),
+    ("new quantity *", ""),
     ("option name #", ""),
     ("option value #", ""),
-    ("current quantity *", ""),
+    ("current quantity*", ""),
 ];
 
 const IGNORED: [&str; 21] = [
@@ -93,15 +96,36 @@ fn option_name(cell: Cell) -> Cell {
     }
 }
 
+/// The units at each location. A merchant's new quantity replaces the current one.
+fn units(cells: &Cells<'_>) -> Vec<UnitsAt> {
+    let mut all: Vec<UnitsAt> = Vec::new();
+    for start in ["new quantity", "current quantity"] {
+        for units in cells.starting(start) {
+            // The column is `Current Quantity NAME`.
+            let location = units.column.splitn(3, ' ').nth(2);
+            let location = location.unwrap_or_default().to_owned();
+            if all.iter().all(|at| at.location != location) {
+                all.push(UnitsAt {
+                    line: cells.row.number,
+                    location,
+                    units,
+                });
+            }
+        }
+    }
+    all
+}
+
 /// Square writes no number for goods that nobody counts.
-fn goods(cells: &Cells<'_>) -> Goods {
+fn goods(cells: &Cells<'_>, has_units: bool) -> Goods {
     let has_locations = cells.header.starting("current quantity").next().is_some();
     let kind = cells.filled("item type").unwrap_or_default();
     let is_virtual = ["Digital", "Service", "Event", "Donation"].contains(&kind.text.as_str());
     Goods {
-        is_gift_card: None,
+        is_download: kind.text == "Digital",
         needs_shipping: is_virtual.then_some(false),
-        is_counted: has_locations.then(|| !cells.starting("current quantity").is_empty()),
+        is_tracked: has_locations.then_some(has_units),
+        ..Goods::default()
     }
 }
 
@@ -122,7 +146,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         });
     }
     let prices = sale::prices(cells.get("price"), cells.get("online sale price"));
-    let units = cells.starting("current quantity").into_iter();
+    let units = units(cells);
     // Staff type a price such as `variable` at the till.
     let price = prices.price.map(
         |price| match price.text.contains(|c: char| c.is_ascii_digit()) {
@@ -135,6 +159,10 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let hidden = cells
         .filled("square online item visibility")
         .filter(|cell| !cell.text.eq_ignore_ascii_case("visible"));
+    // Ingredients have stock, and are not for sale.
+    let is_for_sale = cells
+        .filled("sellable")
+        .is_none_or(|cell| values::flag(&cell.text) != Some(false));
     vec![Row {
         title: cells.get("item name"),
         description: cells
@@ -148,21 +176,9 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         status: archived.map(|cell| cell.with("archived")),
         options,
         sku: cells.get("sku"),
-        elsewhere: units
-            .map(|units| UnitsAt {
-                line: cells.row.number,
-                // The column is `Current Quantity NAME`.
-                location: units
-                    .column
-                    .splitn(3, ' ')
-                    .nth(2)
-                    .unwrap_or_default()
-                    .to_owned(),
-                units,
-            })
-            .collect(),
-        goods: goods(cells),
-        price,
+        goods: goods(cells, !units.is_empty()),
+        elsewhere: units,
+        price: price.filter(|_| is_for_sale),
         compare_at: prices.compare_at,
         weight: woocommerce::weight(cells, "weight", &["kg", "g", "lb", "oz"]),
         barcode: cells.get("gtin"),

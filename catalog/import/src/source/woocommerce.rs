@@ -9,8 +9,9 @@ use texts::{clean, number, number::Separators};
 
 use super::Source;
 use crate::{
+    goods::Goods,
     header::{Cell, Cells, Dictionary, filled},
-    row::{Goods, ImageCells, OptionCells, Row, RowKind},
+    row::{ImageCells, OptionCells, Row, RowKind},
     sale, values,
 };
 
@@ -190,22 +191,22 @@ fn options(cells: &Cells<'_>) -> Vec<OptionCells> {
 }
 
 fn goods(cells: &Cells<'_>) -> Goods {
-    let backorders = cells.filled("backorders allowed").map(|cell| cell.text);
-    let status = cells.filled("in stock").unwrap_or_default().text;
-    let sells_on =
-        status == "backorder" || backorders.is_some_and(|text| text == "notify" || is_yes(&text));
+    let backorders = cells.filled("backorders allowed");
+    let status = cells.filled("in stock");
+    let status = status.and_then(|cell| values::in_stock(&cell.text));
     // WooCommerce writes no number for goods that nobody counts.
-    let has_stock = cells.filled("stock").is_some();
-    let is_uncounted = cells.has_column("stock") && !has_stock && is_yes(&status);
-    let is_counted = match sells_on || is_uncounted {
-        true => Some(false),
-        false => has_stock.then_some(true),
+    let is_untracked = cells.has_column("stock")
+        && cells.filled("stock").is_none()
+        && status == Some(values::Availability::InStock);
+    let is_virtual = has_type(cells, "virtual");
+    let goods = Goods {
+        is_download: is_virtual && has_type(cells, "downloadable"),
+        needs_shipping: is_virtual.then_some(false),
+        is_tracked: is_untracked.then_some(false),
+        allows_backorders: backorders.map(|cell| cell.text == "notify" || is_yes(&cell.text)),
+        ..Goods::default()
     };
-    Goods {
-        is_gift_card: None,
-        needs_shipping: has_type(cells, "virtual").then_some(false),
-        is_counted,
-    }
+    goods.with(status)
 }
 
 /// WooCommerce writes `\n` for the end of a line, and its pages make paragraphs of the lines.
@@ -338,7 +339,9 @@ fn join(mut rows: Vec<Row>) -> Vec<Row> {
     let Some(shared) = shared else { return rows };
     variations.retain(|variation| filled(variation.quantity.clone()).is_none());
     for variation in &mut variations {
-        variation.goods.is_counted = product.goods.is_counted;
+        variation.goods.is_tracked = Some(true);
+        variation.goods.allows_backorders = product.goods.allows_backorders;
+        variation.goods.is_sold_out |= product.goods.is_sold_out;
     }
     // If each variation had all units, the shop would sell them several times.
     match &mut variations[..] {
