@@ -53,7 +53,8 @@
     const list = (name) => name.split(/\/#|[:@]/)[0].replace(/\/\$.*/, "/$");
     const fields = [...form.elements].filter((field) => field.name);
     const names = new Set(fields.filter(isChanged).map((field) => list(field.name)));
-    return (name) => isForAdmin(name) || names.has(list(name));
+    // The type of a variant depends on its backorder limit.
+    return (name) => isForAdmin(name) || names.has(list(name).replace(/\/in_advance$/, "/supply")) || names.has(list(name));
   };
 
   const showQuote = (form, { rows, reasons }) => {

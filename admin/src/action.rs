@@ -3,6 +3,7 @@
 mod imported_stock;
 mod result;
 mod shopify;
+mod tracking;
 mod upload;
 
 use std::sync::Arc;
@@ -364,6 +365,7 @@ impl Sender<'_> {
             }
             None => (self.send(path, form).await?, counts),
         };
+        self.track_counted(form).await?;
         let product: Option<AdminProduct> = match &answer {
             // Only the forms of a product also set stock.
             Some(answer) if !counts.is_empty() => Some(answer.parse()?),
@@ -426,6 +428,9 @@ impl Sender<'_> {
         };
         let content = form.json(method == Method::PATCH);
         let mut content = content.map_err(|wrong| unreadable(&wrong))?;
+        if path.starts_with("products") {
+            crate::supply::convert(&mut content);
+        }
         let is_empty = content.as_object().is_some_and(Map::is_empty);
         if is_empty && method == Method::PATCH && !form.below("_units").is_empty() {
             // Only the stock of the product changes, which another service has.
@@ -569,6 +574,7 @@ impl Sender<'_> {
             .map(|product| product.revision.version.to_string());
         let product = product.map(|product| product.fields).unwrap_or_default();
         let mut content = form.json(false).map_err(|wrong| unreadable(&wrong))?;
+        crate::supply::convert(&mut content);
         let made = variants::all(&product, options, sku, &content["variants"][sku])
             .map_err(|wrong| unreadable(&[wrong]))?;
         content["options"] = json!(made.options);

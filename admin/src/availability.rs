@@ -1,5 +1,6 @@
-//! When the stock pages call a SKU low, or its backorders unlimited. Pure.
+//! When the stock pages call a SKU low, untracked, or its backorders unlimited. Pure.
 
+use catalog_api::UNLIMITED_BACKORDERS;
 use inventory_api::{MAX_IN_ADVANCE, Stock};
 use serde::Serialize;
 
@@ -32,7 +33,11 @@ pub(crate) fn is_low(units: u64) -> bool {
     units < LOW_STOCK
 }
 
-/// The catalog gives a variant without a backorder limit the highest one that the inventory accepts.
 pub(crate) fn is_unlimited(backorder_limit: u64) -> bool {
+    backorder_limit >= UNLIMITED_BACKORDERS.into()
+}
+
+/// The catalog gives untracked goods the highest limit that the inventory accepts.
+pub(crate) fn is_untracked(backorder_limit: u64) -> bool {
     backorder_limit >= MAX_IN_ADVANCE
 }

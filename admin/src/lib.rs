@@ -23,6 +23,7 @@ mod sales_export;
 mod stock_counts;
 mod stock_file;
 mod strict;
+mod supply;
 
 mod availability;
 mod bulk_edit;

@@ -63,6 +63,8 @@ fn argument(param: &Value) -> Option<FluentValue<'_>> {
     Some(match param {
         Value::String(text) => text.as_str().into(),
         Value::Number(number) => number.as_i64()?.into(),
+        // Another message, as the reason of this one.
+        Value::Object(members) if members.contains_key("text") => of_field(param, "text")?.into(),
         other => formats().money(Money::deserialize(other).ok()?).into(),
     })
 }

@@ -211,7 +211,7 @@ pub(crate) fn environment() -> Environment<'static> {
         "offline_payment_methods",
         WayToPay::offline().map(WayToPay::as_str).collect::<Value>(),
     );
-    pages.add_global("all_supplies", Serde(Supply::ALL));
+    pages.add_global("all_supplies", Serde(crate::supply::choices()));
     pages.add_global(
         "dashboard_languages",
         Serde(Language::ALL.map(Language::tag)),
@@ -227,6 +227,9 @@ pub(crate) fn environment() -> Environment<'static> {
     pages.add_test("low_stock", availability::is_low);
     pages.add_test("unlimited", |limit: Option<u64>| {
         limit.is_some_and(availability::is_unlimited)
+    });
+    pages.add_test("untracked", |limit: Option<u64>| {
+        limit.is_some_and(availability::is_untracked)
     });
     pages.add_test("prepayment", |way: &str| {
         WayToPay::parse(way).is_some_and(WayToPay::is_prepayment)

@@ -8,7 +8,8 @@ state-archived = Archiviert
 ## Where units come from
 
 supply-counted = Aus dem Lager
-supply-on_order = Nach dem Kauf gefertigt oder bestellt
+supply-on_order = Aus dem Lager, mit Vorabverkauf
+supply-untracked = Ohne Bestandsführung, immer verfügbar
 supply-download = Download
 supply-licence_key = Lizenzschlüssel aus einer Liste
 supply-gift_card = Gutschein
@@ -74,7 +75,7 @@ product-new-sku = Neue SKU
 product-units-of-new-variant = Bestand einer neuen Variante
 product-price-of-new-variant = Preis einer neuen Variante
 product-backorder-days-of = Vorlauf in Tagen: { $title }
-product-backorder-days-help = „Vorlauf in Tagen“ sind die Werktage, bis solche Stücke bereit sind.
+product-backorder-days-help = „Vorlauf in Tagen“ sind die Werktage, bis solche Stücke bereit sind. Waren ohne Bestandsführung gelten damit als auf Bestellung gefertigt.
 product-no-shipping-of = Kein Versand: { $title }
 product-variant-details = Details der Varianten
 product-image-of = Bild von { $title }
@@ -86,7 +87,7 @@ product-contents-help = Mit einer Füllmenge wie 250 g, 750 ml oder 2 m zeigt de
 product-delete-variant = Variante löschen
 product-delete-variant-of = Variante { $title } löschen
 product-view-in-shop = Im Shop ansehen
-product-in-advance-is-largest = „Vorabverkauf“ ist die Stückzahl, die der Shop höchstens verkauft, bevor er sie hat. Für Lagerware und Lizenzschlüssel gibt es keinen.
+product-in-advance-is-largest = „Vorabverkauf“ ist die Stückzahl, die der Shop höchstens verkauft, bevor er sie hat. Sie gilt für Varianten mit Vorabverkauf, Downloads und Gutscheine. Der Wechsel zu oder von einer digitalen Art entfernt den Bestand der alten Art.
 product-stock-is-not-available = Der Bestand ist gerade nicht verfügbar.
 product-load-it-again = Neu laden
 product-many-variants = Viele Varianten

@@ -48,6 +48,10 @@ stock-no-units-yet = Diese SKU hatte noch keinen Bestand.
 stock-held-units-belong = Der Bestand ist alles, was im Regal steht. Zugesagte Ware ist verkauft und noch nicht versandt. Reservierte Ware gehört Kunden, die gerade bezahlen.
 stock-shop-may-sell-units = Der Shop darf { $units } Stück verkaufen, bevor er sie hat, davon jetzt noch { $available }.
 stock-shop-sells-any-number = Der Shop verkauft beliebig viele Stück, bevor er sie hat.
+stock-untracked = Ohne Bestandsführung
+stock-is-untracked = Dieser Bestand wird nicht geführt, daher verkauft der Shop beliebig viele Stück.
+stock-units-on-shelf = Alle Stück im Regal, auch die verkauften
+stock-track = Bestand führen und nur die gezählten Stück verkaufen
 stock-change-it-at-product = Beim Produkt ändern
 stock-sold-units-are-still = { $missing ->
     [one] { $missing } verkauftes Stück muss noch gefertigt oder bestellt werden. Buchen Sie den Wareneingang hier: Er geht zuerst an diese Bestellung.

@@ -8,7 +8,8 @@ state-archived = Archived
 ## Where units come from
 
 supply-counted = Tracked inventory
-supply-on_order = Made to order or backordered
+supply-on_order = Tracked, with backorders
+supply-untracked = Untracked, always available
 supply-download = Download
 supply-licence_key = License key from a list
 supply-gift_card = Gift card
@@ -74,7 +75,7 @@ product-new-sku = New SKU
 product-units-of-new-variant = Units of a new variant
 product-price-of-new-variant = Price of a new variant
 product-backorder-days-of = Backorder days: { $title }
-product-backorder-days-help = “Backorder days” are the business days until such units are ready.
+product-backorder-days-help = “Backorder days” are the business days until such units are ready. With them, untracked goods are made to order.
 product-no-shipping-of = No shipping: { $title }
 product-variant-details = Variant details
 product-image-of = Image of { $title }
@@ -86,7 +87,7 @@ product-contents-help = With net contents such as 250 g, 750 ml or 2 m, the shop
 product-delete-variant = Delete variant
 product-delete-variant-of = Delete variant { $title }
 product-view-in-shop = View in shop
-product-in-advance-is-largest = “Backorders” is the maximum number of units that can be sold while out of stock. It does not apply to tracked inventory or license keys.
+product-in-advance-is-largest = “Backorders” is the maximum number of units that can be sold while out of stock. It applies to variants with backorders, downloads and gift cards. Changing to or from a digital type removes the stock of the old type.
 product-stock-is-not-available = The stock is not available now.
 product-load-it-again = Reload
 product-many-variants = Many variants

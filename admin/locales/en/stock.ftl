@@ -48,6 +48,10 @@ stock-no-units-yet = This SKU has had no units yet.
 stock-held-units-belong = On hand is everything on the shelf. Committed units are sold and not shipped. Reserved units belong to customers who are paying now.
 stock-shop-may-sell-units = Backorder limit: { $units }, with { $available } still available.
 stock-shop-sells-any-number = Backorders are unlimited.
+stock-untracked = Untracked
+stock-is-untracked = This inventory is untracked, so the shop sells any number.
+stock-units-on-shelf = All units on the shelf, also the sold ones
+stock-track = Track this inventory, and sell only the counted units
 stock-change-it-at-product = Edit on the product page
 stock-sold-units-are-still = { $missing ->
     [one] { $missing } sold unit is still to be made or ordered. Receive it here: it goes to this order first.

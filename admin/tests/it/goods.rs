@@ -87,7 +87,7 @@ async fn low_stock_is_highlighted_unless_backorders_are_allowed() {
 
 #[tokio::test]
 async fn only_a_backorder_limit_of_the_merchant_is_shown_as_a_number() {
-    for (units, is_shown) in [(987, true), (inventory_api::MAX_IN_ADVANCE, false)] {
+    for (units, is_shown) in [(987, true), (catalog_api::UNLIMITED_BACKORDERS, false)] {
         let mut lamp = stock("LAMP", 4);
         lamp["in_advance"] = json!({"units": units, "available": units});
         let shop = Shop::start(&[("GET stock/LAMP", 200, lamp)]).await;

@@ -18,3 +18,4 @@ mod reviews;
 mod secrets;
 mod shopify;
 mod sign_in;
+mod untracked;

@@ -10,21 +10,23 @@ use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 use serde_json::{Value, json};
 use storefront_types::{CallContext, ReservationId};
-use test_support::{eventually, field, seed, until};
+use test_support::{Client, eventually, field, seed, until};
 use uuid::Uuid;
 
 use crate::{
     running::{Running, new_tag},
     shop::{Api, try_read},
     staff::{Dashboard, hire},
-    stores::stores_agree,
+    stores::{sql, stores_agree},
 };
 
 const LOCATIONS: [&str; 2] = ["eu-1", "us-1"];
 
 /// A story goes on until it also has each kind of action.
 const MIN_STEPS: usize = 60;
-const ACTIONS: usize = 12;
+const ACTIONS: usize = 15;
+
+const IMPORT_PAGE: &str = "/products/import";
 
 /// Units by location.
 type Units = BTreeMap<String, u64>;
@@ -45,6 +47,8 @@ struct Model<'a> {
     shelves: Units,
     orders: Vec<Order>,
     holds: Vec<(ReservationId, Units)>,
+    /// Unsold licence keys, which wait while the SKU is another kind of goods.
+    keys: u64,
 }
 
 fn context() -> CallContext {
@@ -77,6 +81,7 @@ impl<'a> Model<'a> {
             shelves: Units::new(),
             orders: Vec::new(),
             holds: Vec::new(),
+            keys: 0,
         };
         for location in LOCATIONS {
             model.receive(location, 5).await;
@@ -135,6 +140,10 @@ impl<'a> Model<'a> {
                 let mut shelves = Vec::new();
                 for level in stock["locations"].as_array().unwrap() {
                     let at = level["location"].as_str().unwrap();
+                    if !LOCATIONS.contains(&at) {
+                        assert_eq!(level["available"], 0, "after {story}: {stock}");
+                        continue;
+                    }
                     shelves.push(Shelf {
                         sku: self.sku.clone(),
                         location: at.to_owned(),
@@ -218,8 +227,9 @@ impl<'a> Model<'a> {
         *self.shelf(location) = units;
     }
 
-    async fn import(&mut self, units: [u64; 2]) {
-        const PAGE: &str = "/products/import";
+    /// Imports a file, and returns the form that sets its stock.
+    async fn upload(&self, units: [u64; 2]) -> String {
+        const PAGE: &str = IMPORT_PAGE;
         let [eu, us] = units;
         let sku = &self.sku;
         let file = format!("SKU,Location,On hand\n{sku},eu-1,{eu}\n{sku},us-1,{us}\n");
@@ -241,15 +251,159 @@ impl<'a> Model<'a> {
         let page = with_form("stock").await;
         // The file has the present numbers, so it may overwrite a SKU that has shipped.
         let import = field(&page, "_import");
-        let form = format!("_import={import}&location=eu-1&overwrite_shipped:flag=true");
+        format!("_import={import}&location=eu-1&overwrite_shipped:flag=true")
+    }
+
+    async fn set_stock(&self, form: &str, status: u16) {
         let manager = hire(self.running, "manager").pages;
-        let request = manager.encoded_form(&format!("/do{PAGE}/stock"), &form);
-        request.new_key().await.expect(303);
+        let request = manager.encoded_form(&format!("/do{IMPORT_PAGE}/stock"), form);
+        request.new_key().await.expect(status);
+    }
+
+    /// A parcel leaves, or else somebody counts, between the upload of a file and its button.
+    async fn import_late(&mut self, order: Option<usize>) {
+        let counted = self.shelves["eu-1"];
+        let form = self.upload([counted + 3, self.shelves["us-1"]]).await;
+        match order.filter(|order| self.shelves[&self.orders[*order].waiting[0].0] > 0) {
+            Some(order) => self.ship(order).await,
+            None => self.count("eu-1", counted + 1).await,
+        }
+        self.set_stock(&form, 409).await;
+    }
+
+    async fn import(&mut self, units: [u64; 2]) {
+        let form = self.upload(units).await;
+        self.set_stock(&form, 303).await;
         self.shelves = LOCATIONS
             .map(str::to_owned)
             .into_iter()
             .zip(units)
             .collect();
+    }
+
+    /// No shopper is paying, and every order has its units.
+    fn is_calm(&self) -> bool {
+        let is_covered = |at: &&str| self.shelves[*at] >= self.committed(at);
+        self.holds.is_empty() && LOCATIONS.iter().all(is_covered)
+    }
+
+    async fn stock(&self) -> Value {
+        self.get(&format!("stock/{}", self.sku)).await
+    }
+
+    /// Chooses a type in the product's form.
+    async fn choose(&self, choice: &str, supply: &str) {
+        let catalog = self.running.staff(ProcessKind::Catalog);
+        let found = catalog.read(&format!("products?q={}", self.sku)).await;
+        let page = format!("/products/{}", found["items"][0]["id"].as_str().unwrap());
+        let name = format!("variants/{}/supply", self.sku);
+        self.dashboard
+            .submit_to(
+                &page,
+                &page,
+                &[("_method", "PATCH"), (name.as_str(), choice)],
+            )
+            .await;
+        self.until_supply(supply).await;
+    }
+
+    /// Waits until all catalogs and the inventory know the type.
+    async fn until_supply(&self, supply: &str) {
+        let path = format!("/v1/products/{}", self.sku.to_lowercase());
+        for catalog in self.running.topology().http_of(ProcessKind::Catalog) {
+            until(&format!("{catalog} to sell {supply}"), async || {
+                let product = Client::new(&catalog).get(&path).await.json();
+                product["variants"][0]["supply"]
+                    .as_str()
+                    .unwrap_or("counted")
+                    == supply
+            })
+            .await;
+        }
+        let is_in_advance = ["on_order", "download"].contains(&supply);
+        until(&format!("the limit of {supply}"), async || {
+            self.stock().await["in_advance"].is_object() == is_in_advance
+        })
+        .await;
+    }
+
+    /// Sells more untracked units than the shelves have. Then staff count, and accept the offer to
+    /// track them.
+    async fn sell_untracked(&mut self, random: &mut ChaCha8Rng) {
+        self.choose("untracked", "on_order").await;
+        let units = u32::try_from(self.all_free()).unwrap() + random.random_range(1..=3);
+        let shopper = self.api.register().await;
+        shopper.add(&self.sku, units).await.expect(200);
+        let (_, order) = shopper.check_out().await;
+        stores_have(self.running, &order).await;
+        let id = order["id"].as_str().unwrap().to_owned();
+        let waiting = located(&self.get(&format!("orders/{id}/places")).await);
+        let mut places = waiting.iter();
+        let (lacking, _) = places.find(|(at, units)| *units > self.free(at)).unwrap();
+        let mut location = lacking.clone();
+        let mut order = Order {
+            id,
+            waiting,
+            returnable: 0,
+        };
+        if random.random_bool(0.7) {
+            let ship = format!("orders/{}/ship", order.id);
+            self.post(&ship, json!({"carrier": "Post"})).await;
+            for (at, units) in std::mem::take(&mut order.waiting) {
+                *self.shelf(&at) = self.shelves[&at].saturating_sub(units);
+                order.returnable += units;
+            }
+        }
+        self.orders.push(order);
+        // Units that have left must claim none of those at another location.
+        if self.committed(&location) == 0 {
+            LOCATIONS[random.random_range(0..2)].clone_into(&mut location);
+        }
+        let counted = self.committed(&location) + random.random_range(1..=6);
+        let page = format!("/stock/{}", self.sku);
+        let offer = self.dashboard.page(&page).await;
+        let typed = [
+            ("sku", self.sku.as_str()),
+            ("location:short", &location),
+            ("shelf:number", &counted.to_string()),
+            ("_track", field(&offer, "_track")),
+        ];
+        self.dashboard
+            .submit_to(&page, "/stock/count", &typed)
+            .await;
+        *self.shelf(&location) = counted;
+        self.until_supply("counted").await;
+    }
+
+    /// Waits until the kind has these units, and no others.
+    async fn until_kind(&self, kind: &str, units: u64) {
+        let noted = format!("select supply from sku_kind where sku = '{}'", self.sku);
+        until(&format!("{units} units of {kind}"), async || {
+            let stock = self.stock().await;
+            let levels = stock["locations"].as_array().unwrap().iter();
+            let offered: u64 = levels.map(|at| at["available"].as_u64().unwrap()).sum();
+            offered == units && sql(self.running, "orders", &noted).contains(kind)
+        })
+        .await;
+    }
+
+    /// Offers the SKU as digital goods for a while. Only the units of open orders stay.
+    async fn change_kind(&mut self, kind: &str) {
+        self.choose(kind, kind).await;
+        if kind == "licence_key" {
+            self.until_kind(kind, self.keys).await;
+            let keys = json!({"keys": [new_tag()]});
+            self.post(&format!("stock/{}/keys", self.sku), keys).await;
+            self.keys += 1;
+            self.until_kind(kind, self.keys).await;
+        } else {
+            self.until_kind(kind, 0).await;
+        }
+        self.choose("counted", "counted").await;
+        self.until_kind("counted", 0).await;
+        for at in LOCATIONS {
+            *self.shelf(at) = self.committed(at);
+        }
     }
 
     async fn transfer(&mut self, from: &str, to: &str) {
@@ -337,7 +491,7 @@ impl<'a> Model<'a> {
             .filter(|order| self.waiting(*order) > 0)
             .collect();
         let order = open.get(random.random_range(0..open.len().max(1))).copied();
-        Some(match random.random_range(0..16) {
+        Some(match random.random_range(0..19) {
             0..=2 => {
                 self.buy(random.random_range(0..3), random.random_range(1..=3))
                     .await;
@@ -386,6 +540,18 @@ impl<'a> Model<'a> {
             15 if self.free(here) >= self.waiting(order?) => {
                 self.relocate(order?, here).await;
                 "relocation"
+            }
+            16 if self.is_calm() && random.random_bool(0.5) => {
+                self.sell_untracked(random).await;
+                "untracked sale"
+            }
+            17 if self.is_calm() && random.random_bool(0.5) => {
+                self.change_kind(["licence_key", "download"][nth]).await;
+                "change of kind"
+            }
+            18 if random.random_bool(0.4) => {
+                self.import_late(order).await;
+                "late file"
             }
             _ => return None,
         })
