@@ -78,7 +78,7 @@ pub enum DiscountReason {
     QuantityTooLow {
         missing: i64,
     },
-    /// The cart needs goods for `missing` more at list prices.
+    /// The cart needs goods for `missing` more, at the prices of the product pages.
     SubtotalTooLow {
         missing: i64,
     },

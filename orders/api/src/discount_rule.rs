@@ -209,7 +209,7 @@ pub struct Conditions {
     /// The lines that count for `min_quantity` and `min_subtotal`.
     pub items: Items,
     pub min_quantity: u32,
-    /// At list prices.
+    /// At the prices of the product pages.
     #[schema(minimum = 0, maximum = 10_000_000_000_i64)]
     pub min_subtotal: i64,
 }

@@ -12,6 +12,7 @@ use crate::{
     minimum_charge,
     payment_method::{self, Handover, Terms},
     quote::{Deduction, Offer, PayLater, Quote, QuoteLine, Shipping, WayOffer},
+    sales::SalePrices,
     shipping, sub_orders, tax,
 };
 
@@ -93,7 +94,8 @@ fn way_offers(choice: &payment_method::Choice<'_>) -> Vec<WayOffer> {
 }
 
 fn quote_one_sub_order(cart: &Cart) -> Result<Quote, PricingError> {
-    let shipping_methods = shipping::offers(cart);
+    let prices = SalePrices::of(cart);
+    let shipping_methods = shipping::offers(cart, &prices);
     let chosen = match &cart.shipping_method {
         Some(id) if cart.needs_shipping() => shipping_methods.iter().find(|offer| offer.id == *id),
         _ => shipping_methods.first(),
@@ -107,7 +109,7 @@ fn quote_one_sub_order(cart: &Cart) -> Result<Quote, PricingError> {
 
     let mut lines: Vec<&Line> = cart.lines.iter().collect();
     lines.sort_unstable_by(|a, b| a.sku.cmp(&b.sku));
-    let (usable, mut explain) = conditions::usable(cart);
+    let (usable, mut explain) = conditions::usable(cart, &prices);
     let candidates = combine::Candidates::new(&lines, price, &usable);
     let applied = candidates.best();
     explain.extend(candidates.explain(&applied));
@@ -115,7 +117,7 @@ fn quote_one_sub_order(cart: &Cart) -> Result<Quote, PricingError> {
 
     let place = pick_up.as_ref().and_then(|place| taxed_at(place, cart));
     let mut taxes = tax::Taxes::new(cart, place.as_ref().unwrap_or(&cart.delivery));
-    let priced = lines.iter().zip(candidates.deductions(&applied));
+    let priced = lines.iter().zip(candidates.deductions(&applied, &prices));
     let lines: Vec<QuoteLine> = priced
         .map(|(line, discounts)| quote_line(line, discounts, &mut taxes))
         .collect();

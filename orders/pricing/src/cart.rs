@@ -206,7 +206,7 @@ pub struct ShippingRate {
     /// The largest weight of the cart in grams.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub up_to_g: Option<u32>,
-    /// The smallest subtotal at list prices.
+    /// The smallest subtotal, at the prices of the product pages.
     #[serde(default)]
     #[schema(minimum = 0, maximum = 10_000_000_000_i64)]
     pub from_subtotal: i64,

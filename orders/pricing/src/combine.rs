@@ -9,6 +9,7 @@ use crate::{
     discount::{Class, Discount, Effect},
     quote::{Deduction, Explanation, Subject},
     rounding::spread,
+    sales::SalePrices,
     savings::{by_price, earners, order_savings, product_savings},
     steps::step,
 };
@@ -204,7 +205,11 @@ impl<'a> Candidates<'a> {
 
     /// The discounts of each line: its share of each product discount, then of each order discount. A
     /// discount lies on the goods that earned it, so that a return of those takes it along.
-    pub(crate) fn deductions(&self, applied: &[Saving<'_>]) -> Vec<Vec<Deduction>> {
+    pub(crate) fn deductions(
+        &self,
+        applied: &[Saving<'_>],
+        prices: &SalePrices<'_>,
+    ) -> Vec<Vec<Deduction>> {
         let of = |class| applied.iter().filter(move |saving| saving.class() == class);
         let products: Vec<&Candidate<'_>> =
             of(Class::Product).map(|saving| saving.candidate).collect();
@@ -228,7 +233,7 @@ impl<'a> Candidates<'a> {
             shares.push(won);
         }
         for (candidate, won) in products.iter().zip(&mut shares) {
-            if let Some(earned) = earners(candidate.discount, self.lines, won) {
+            if let Some(earned) = earners(candidate.discount, self.lines, won, prices) {
                 // No line gets more than its other discounts leave. Those that won still have room.
                 rest.iter_mut()
                     .zip(&*won)

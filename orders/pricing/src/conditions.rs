@@ -9,12 +9,16 @@ use crate::{
     cart::{Cart, Line},
     discount::{Discount, Items},
     quote::{Explanation, Subject},
+    sales::SalePrices,
     steps::step,
 };
 
 /// Returns the discounts whose conditions the cart meets, by id, and explains the others. Codes
 /// that the shopper did not enter stay secret.
-pub(crate) fn usable(cart: &Cart) -> (Vec<&Discount>, Vec<Explanation>) {
+pub(crate) fn usable<'a>(
+    cart: &'a Cart,
+    prices: &SalePrices<'_>,
+) -> (Vec<&'a Discount>, Vec<Explanation>) {
     let mut unknown: BTreeSet<String> = cart.codes.iter().map(|code| fold(code)).collect();
     let entered = unknown.clone();
     let mut usable = Vec::new();
@@ -26,7 +30,7 @@ pub(crate) fn usable(cart: &Cart) -> (Vec<&Discount>, Vec<Explanation>) {
             }
             unknown.remove(&code);
         }
-        match unmet(discount, cart) {
+        match unmet(discount, cart, prices) {
             Some(result) => unusable.push(Explanation {
                 subject: Subject::Discount(discount.id.clone()),
                 result,
@@ -54,7 +58,7 @@ pub(crate) fn matches(items: &Items, line: &Line) -> bool {
 }
 
 /// The first condition that the cart does not meet.
-fn unmet(discount: &Discount, cart: &Cart) -> Option<DiscountReason> {
+fn unmet(discount: &Discount, cart: &Cart, prices: &SalePrices<'_>) -> Option<DiscountReason> {
     let conditions = &discount.conditions;
     let uses = cart
         .customer
@@ -110,6 +114,7 @@ fn unmet(discount: &Discount, cart: &Cart) -> Option<DiscountReason> {
     if missing > 0 {
         return Some(DiscountReason::QuantityTooLow { missing });
     }
-    let missing = conditions.min_subtotal - counted().map(Line::subtotal).sum::<i64>();
+    let subtotal: i64 = counted().map(|line| prices.subtotal(line)).sum();
+    let missing = conditions.min_subtotal - subtotal;
     (missing > 0).then_some(DiscountReason::SubtotalTooLow { missing })
 }

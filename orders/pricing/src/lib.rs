@@ -21,6 +21,7 @@ mod priced;
 mod quote;
 mod refund;
 mod rounding;
+mod sales;
 mod savings;
 mod setting;
 mod settings;

@@ -5,6 +5,7 @@ use crate::{
     conditions::matches,
     discount::{Buy, Discount, Effect, Get, Off, Per},
     rounding::{ONE, half_up},
+    sales::SalePrices,
     steps::step,
 };
 
@@ -34,7 +35,12 @@ pub(crate) fn product_savings(effect: &Effect, lines: &[&Line], by_price: &[usiz
 
 /// The list price of the goods that have earned a product discount, on each line. `won` is its saving on
 /// each. `None` if the discounted goods earn it alone.
-pub(crate) fn earners(discount: &Discount, lines: &[&Line], won: &[i64]) -> Option<Vec<i64>> {
+pub(crate) fn earners(
+    discount: &Discount,
+    lines: &[&Line],
+    won: &[i64],
+    prices: &SalePrices<'_>,
+) -> Option<Vec<i64>> {
     let mut earned: Vec<i64> = match &discount.effect {
         Effect::BuyXGetY { buy, get, max_uses } => {
             let units = buy_x_get_y(buy, get, *max_uses, lines, &by_price(lines)).into_iter();
@@ -57,7 +63,7 @@ pub(crate) fn earners(discount: &Discount, lines: &[&Line], won: &[i64]) -> Opti
         .filter(|(line, earned)| **earned > 0 && counts(line));
     let own: Vec<&Line> = own.map(|(line, _)| *line).collect();
     if own.iter().map(|line| line.quantity).sum::<u32>() < conditions.min_quantity
-        || own.iter().map(|line| line.subtotal()).sum::<i64>() < conditions.min_subtotal
+        || own.iter().map(|line| prices.subtotal(line)).sum::<i64>() < conditions.min_subtotal
     {
         for (line, earned) in lines
             .iter()

@@ -1,10 +1,12 @@
 //! Which shipping methods deliver a cart, and what they cost.
 
 use orders_api::{Id, NO_SHIPPING};
+use storefront_types::Currency;
 
 use crate::{
-    cart::{Cart, Line, Method, Place, ShippingRate},
+    cart::{Cart, Method, Place, ShippingRate},
     quote::Offer,
+    sales::SalePrices,
 };
 
 /// Goods without shipping are sold everywhere.
@@ -19,58 +21,69 @@ fn no_shipping() -> Option<Offer> {
     })
 }
 
-/// Returns the methods for this cart and address, the cheapest first, then by id. Rates depend on
-/// list prices, so that a coupon never takes free shipping away.
+/// What the rates of a method depend on.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Parcel {
+    pub(crate) weight_g: u64,
+    /// At the prices of the product pages, so that a coupon never takes free shipping away.
+    pub(crate) subtotal: i64,
+}
+
+/// The cheapest rate that fits. `None` if the method does not take the parcel.
+pub(crate) fn price(method: &Method, parcel: Parcel) -> Option<i64> {
+    let fits = |rate: &&ShippingRate| {
+        rate.up_to_g
+            .is_none_or(|most| parcel.weight_g <= u64::from(most))
+            && parcel.subtotal >= rate.from_subtotal
+    };
+    let rates = method.rates.iter().filter(fits);
+    rates.map(|rate| rate.price).min()
+}
+
+/// Returns whether a method is offered in this currency and place.
+pub(crate) fn delivers(method: &Method, currency: Currency, place: &Place) -> bool {
+    method.currency.is_none_or(|accepted| accepted == currency)
+        && (method.zones.is_empty() || method.zones.iter().any(|zone| zone.covers(place)))
+}
+
+/// Returns the methods for this cart and address, the cheapest first, then by id.
 ///
 /// Places for pick-up come last, because a shopper who chooses nothing expects a parcel.
-pub(crate) fn offers(cart: &Cart) -> Vec<Offer> {
+pub(crate) fn offers(cart: &Cart, prices: &SalePrices<'_>) -> Vec<Offer> {
     if !cart.needs_shipping() {
         return no_shipping().into_iter().collect();
     }
-    let weight: u64 = cart
-        .lines
-        .iter()
-        .filter(|line| line.needs_shipping())
-        .map(|line| u64::from(line.weight_g) * u64::from(line.quantity))
-        .sum();
+    let shipped = cart.lines.iter().filter(|line| line.needs_shipping());
     let goods = cart.lines.iter().filter(|line| !line.is_money());
-    let subtotal: i64 = goods.map(Line::subtotal).sum();
-    let fits = |rate: &&ShippingRate| {
-        rate.up_to_g.is_none_or(|most| weight <= u64::from(most)) && subtotal >= rate.from_subtotal
+    let parcel = Parcel {
+        weight_g: shipped
+            .map(|line| u64::from(line.weight_g) * u64::from(line.quantity))
+            .sum(),
+        subtotal: goods.map(|line| prices.subtotal(line)).sum(),
     };
-    let covers = |zone: &Place| {
-        let named = cart.address.as_ref();
-        zone.covers(&cart.delivery) || named.is_some_and(|address| zone.covers(address))
+    let arrives = |method: &&Method| {
+        let mut places = cart.address.iter().chain([&cart.delivery]);
+        places.any(|place| delivers(method, cart.market.currency, place))
     };
-    let delivers = |method: &&Method| {
-        let has_currency = method
-            .currency
-            .is_none_or(|currency| currency == cart.market.currency);
-        has_currency && (method.zones.is_empty() || method.zones.iter().any(covers))
+    let offer = |method: &Method| {
+        Some(Offer {
+            id: method.id.clone(),
+            name: method.name.clone(),
+            price: price(method, parcel)?,
+            days: method.days,
+            pick_up: method.pick_up.clone(),
+        })
     };
-    let priced = cart
-        .shipping_methods
-        .iter()
-        .filter(delivers)
-        .filter_map(|method| {
-            let price = method
-                .rates
-                .iter()
-                .filter(fits)
-                .map(|rate| rate.price)
-                .min()?;
-            Some(Offer {
-                id: method.id.clone(),
-                name: method.name.clone(),
-                price,
-                days: method.days,
-                pick_up: method.pick_up.clone(),
-            })
-        });
-    let mut offers: Vec<Offer> = priced.collect();
+    let methods = cart.shipping_methods.iter().filter(arrives);
+    let mut offers: Vec<Offer> = methods.filter_map(offer).collect();
     offers.sort_unstable_by(|a, b| {
         let rank = |offer: &Offer| (offer.pick_up.is_some(), offer.price);
         (rank(a), &a.id).cmp(&(rank(b), &b.id))
     });
     offers
+}
+
+/// Returns whether any method takes this cart.
+pub(crate) fn is_deliverable(cart: &Cart) -> bool {
+    !offers(cart, &SalePrices::of(cart)).is_empty()
 }

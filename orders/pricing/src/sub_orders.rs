@@ -41,7 +41,7 @@ pub(crate) fn divide(cart: &Cart) -> Vec<Cart> {
         let named = owner.as_ref().and_then(|id| cart.seller_methods.get(id));
         let unnamed = cart.shipping_method.as_ref().filter(|_| is_first_parcel);
         sub_order.shipping_method = named.or(unnamed).cloned();
-        if cart.is_estimate && shipping::offers(&sub_order).is_empty() {
+        if cart.is_estimate && !shipping::is_deliverable(&sub_order) {
             sub_order.shipping_methods.extend(not_known_yet());
         }
         parts.push(sub_order);
@@ -86,7 +86,7 @@ pub fn sellers_without_delivery(cart: &Cart) -> Vec<SellerId> {
     let parts = divide(cart);
     let stuck = parts
         .iter()
-        .filter(|sub_order| shipping::offers(sub_order).is_empty());
+        .filter(|sub_order| !shipping::is_deliverable(sub_order));
     stuck.filter_map(Cart::seller).collect()
 }
 

@@ -79,6 +79,45 @@ fn a_gift_card_earns_no_discount_and_takes_no_tax_from_shipping() {
 }
 
 #[test]
+fn thresholds_count_the_price_of_the_product_page() {
+    // Without the reduction, a lamp for 60.00 ships free and earns the discount `large`.
+    for (more, is_sale) in [
+        (json!({}), true),
+        (json!({"code": "HALF"}), false),
+        (json!({"max_redemptions": 5}), false),
+        (json!({"conditions": {"min_quantity": 1}}), false),
+        (
+            json!({"conditions": {"until": "2026-12-01T00:00:00Z"}}),
+            false,
+        ),
+        (json!({"currency": "USD"}), false),
+        (json!({"seller": "mill"}), false),
+    ] {
+        let mut half = more.clone();
+        half["id"] = json!("half");
+        half["combines_with"] = json!(CLASSES);
+        half["effect"] = json!({"kind": "products", "off": {"ppm": 500_000}});
+        let mut input = lamp_and_card(0);
+        input["lines"] = json!([{"sku": "LAMP", "quantity": 1, "unit_price": 6_000}]);
+        input["codes"] = json!(["HALF"]);
+        input["discounts"][0]["combines_with"] = json!(CLASSES);
+        input["discounts"].as_array_mut().unwrap().push(half);
+        let found = quote(&cart(input.clone())).unwrap();
+        let large = Subject::Discount(Id::try_from("large".to_owned()).unwrap());
+        let why = found.explain.iter().find(|why| why.subject == large);
+        let expected = match is_sale {
+            true => (595, DiscountReason::SubtotalTooLow { missing: 2_000 }),
+            false => (0, DiscountReason::Applied { saved: 500 }),
+        };
+        assert_eq!(found.shipping.price, expected.0, "{more}");
+        assert_eq!(why.unwrap().result, expected.1, "{more}");
+
+        input["lines"][0]["quantity"] = json!(2);
+        assert_eq!(quote(&cart(input)).unwrap().shipping.price, 0, "{more}");
+    }
+}
+
+#[test]
 fn a_gift_card_pays_for_no_other_one() {
     for lamp in ["LAMP", "seller:mill:LAMP"] {
         let mut input = lamp_and_card(10_000);
@@ -207,7 +246,7 @@ prop_compose! {
 /// Tries every set of discounts that may combine.
 fn most_saved(cart: &Cart, shipping_price: i64) -> i64 {
     let lines: Vec<&Line> = cart.lines.iter().collect();
-    let (usable, _) = conditions::usable(cart);
+    let (usable, _) = conditions::usable(cart, &sales::SalePrices::of(cart));
     let candidates = combine::Candidates::new(&lines, shipping_price, &usable);
     let saved = |subset: u32| {
         let chosen = candidates

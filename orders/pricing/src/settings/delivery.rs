@@ -9,6 +9,7 @@ use super::Settings;
 use crate::{
     area,
     cart::{DeliveryPlace, Method, Place},
+    shipping::{self, Parcel},
 };
 
 impl Settings {
@@ -89,6 +90,18 @@ impl Settings {
         currency: Currency,
         country: Option<Country>,
     ) -> Option<Delivery> {
+        self.delivery_of(seller, currency, country, 0, 0)
+    }
+
+    /// Like [`Self::delivery_by`], with the prices that the checkout asks for one item.
+    pub fn delivery_of(
+        &self,
+        seller: Option<&SellerId>,
+        currency: Currency,
+        country: Option<Country>,
+        weight_g: u32,
+        unit_price: i64,
+    ) -> Option<Delivery> {
         let own = seller.and_then(|seller| self.by_seller.get(seller));
         let own = own.map(|own| &own.shipping).filter(|own| !own.is_empty());
         let country = country.or_else(|| Some(self.market(currency, None)?.default_country))?;
@@ -96,26 +109,20 @@ impl Settings {
             country,
             region: None,
         };
+        let item = Parcel {
+            weight_g: weight_g.into(),
+            subtotal: unit_price,
+        };
         let money = |amount| Money::new(amount, currency);
+        let has_market = self.market(currency, Some(country)).is_some();
         let delivers = |method: &&Method| {
-            let has_currency = method.currency.is_none_or(|accepted| accepted == currency);
-            has_currency
+            has_market
                 && (seller.is_none() || method.pick_up.is_none())
-                && (method.zones.is_empty() || method.zones.iter().any(|zone| zone.covers(&place)))
+                && shipping::delivers(method, currency, &place)
         };
         let shown = |method: &Method| {
-            let price = method
-                .rates
-                .iter()
-                .filter(|rate| rate.from_subtotal == 0)
-                .map(|rate| rate.price)
-                .min()?;
-            let free = method
-                .rates
-                .iter()
-                .filter(|rate| rate.price == 0 && price > 0)
-                .map(|rate| rate.from_subtotal)
-                .min();
+            let price = shipping::price(method, item)?;
+            let free = free_from(method, item).filter(|_| price > 0);
             let offer = ShippingOffer {
                 id: method.id.as_str().to_owned(),
                 name: method.name.clone(),
@@ -146,4 +153,21 @@ impl Settings {
             consumer_rules,
         })
     }
+}
+
+/// The lowest subtotal from which more of this item ship free. They weigh more, too.
+fn free_from(method: &Method, item: Parcel) -> Option<i64> {
+    let is_free = |subtotal: &i64| {
+        let units = match item.subtotal.unsigned_abs() {
+            0 => 1,
+            price => subtotal.unsigned_abs().div_ceil(price).max(1),
+        };
+        let parcel = Parcel {
+            weight_g: item.weight_g.saturating_mul(units),
+            subtotal: *subtotal,
+        };
+        shipping::price(method, parcel) == Some(0)
+    };
+    let thresholds = method.rates.iter().map(|rate| rate.from_subtotal);
+    thresholds.filter(is_free).min()
 }

@@ -5,31 +5,7 @@ use texts::code::{self, fold};
 use time::OffsetDateTime;
 
 use super::Settings;
-use crate::discount::{Conditions, Discount, Effect, Off, Per};
-
-/// `None` unless the discount runs, and depends on nothing but the goods.
-fn sale(discount: &Discount, now: OffsetDateTime) -> Option<Sale> {
-    let Effect::Products { items, off, per } = &discount.effect else {
-        return None;
-    };
-    let Conditions { from, until, .. } = discount.conditions;
-    let only_dates = Conditions {
-        from,
-        until,
-        ..Conditions::default()
-    };
-    let is_for_all = discount.conditions == only_dates
-        && discount.max_redemptions.is_none()
-        && !discount.used_up
-        && (*per == Per::Unit || matches!(off, Off::Ppm(_)));
-    let runs = from.is_none_or(|from| from <= now) && until.is_none_or(|until| now < until);
-    (is_for_all && runs).then(|| Sale {
-        seller: discount.seller.clone(),
-        currency: discount.currency,
-        items: items.clone(),
-        off: *off,
-    })
-}
+use crate::{discount::Discount, sales::sale};
 
 impl Settings {
     /// The discounts that pages can show as prices.

@@ -78,6 +78,66 @@ fn delivery_is_known_before_there_is_a_cart() {
     );
 }
 
+fn without_standard_shipping(more: serde_json::Value) -> Settings {
+    let more: Vec<Setting> = serde_json::from_value(more).unwrap();
+    let others = Setting::defaults().into_iter();
+    let others = others.filter(|setting| !matches!(setting, Setting::Shipping(_)));
+    others.chain(more).collect()
+}
+
+#[test]
+fn delivery_of_an_item_is_what_its_quote_asks() {
+    let settings = without_standard_shipping(json!([{"kind": "shipping", "value": {
+        "id": "post", "currency": "EUR", "rates": [
+            {"price": 490, "up_to_g": 2_000}, {"price": 0, "up_to_g": 2_000, "from_subtotal": 5_000}, {"price": 2_900, "up_to_g": 30_000},
+        ],
+    }}]));
+    for (weight_g, unit_price, expected) in [
+        (500, 2_000, Some((490, Some(5_000)))),
+        (500, 6_000, Some((0, None))),
+        // Three of them are too heavy for the free rate.
+        (900, 2_000, Some((490, None))),
+        (20_000, 6_000, Some((2_900, None))),
+        (40_000, 6_000, None),
+    ] {
+        let delivery = settings.delivery_of(None, Currency::EUR, None, weight_g, unit_price);
+        let promised = delivery.unwrap().methods.first().map(|method| {
+            let free_from = method.free_from.map(|from| from.amount());
+            (method.offer.price.amount(), free_from)
+        });
+        assert_eq!(promised, expected, "{weight_g} g for {unit_price}");
+        let line = Line {
+            quantity: 1,
+            weight_g,
+            unit_price,
+            ..lamp()
+        };
+        let cart = settings.cart(CHRISTMAS, Currency::EUR, None, vec![line], Vec::new());
+        let asked = quote(&cart.unwrap()).ok();
+        assert_eq!(
+            asked.map(|quote| quote.shipping.price),
+            promised.map(|(price, _)| price)
+        );
+    }
+}
+
+#[test]
+fn no_delivery_is_promised_to_a_country_without_a_market() {
+    let in_germany = |mut setting: Setting| {
+        if let Setting::Market(market) = &mut setting {
+            market.countries = ["DE".parse().unwrap()].into();
+        }
+        setting
+    };
+    let settings: Settings = Setting::defaults().into_iter().map(in_germany).collect();
+    for (country, is_sold) in [("DE", true), ("FR", false)] {
+        let delivery = settings.delivery(Currency::EUR, country.parse().ok());
+        assert_eq!(delivery.unwrap().methods.len(), usize::from(is_sold));
+        let priced = price(&settings, Currency::EUR, Some(country), &[]);
+        assert_eq!(priced.is_ok(), is_sold);
+    }
+}
+
 #[test]
 fn special_areas_have_their_taxes() {
     let settings = Settings::default();
