@@ -96,7 +96,7 @@ pub use prepared_cart::{
 pub use price_rules::{PriceRule, PriceRules, Sale};
 pub use quote::{
     CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryMethod, Destination,
-    NO_SHIPPING, PaymentQuote, QuoteRequest, QuoteResponse, QuotedLine,
+    NO_SHIPPING, PaymentQuote, QuoteRequest, QuoteResponse, QuotedLine, UnusedCode,
 };
 pub use quote_preview::{QuotePreview, QuoteTotals, QuotedShipping};
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};

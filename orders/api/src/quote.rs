@@ -7,7 +7,9 @@ use storefront_types::{Country, Money, OrderId, SellerId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::{ConsumerRules, OrderPart, PaymentFee, PaymentOffer, ShippingOffer, WayToPay};
+use crate::{
+    ConsumerRules, DiscountReason, OrderPart, PaymentFee, PaymentOffer, ShippingOffer, WayToPay,
+};
 
 /// The part of the price that a discount takes off or a gift card pays.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -171,6 +173,30 @@ pub struct QuoteResponse {
     /// The other `ways_to_pay` with which this cart costs the same.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub same_price: Vec<PaymentQuote>,
+    /// Those of `codes` that do not lower this price. They stay in the cart.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unused_codes: Vec<UnusedCode>,
+}
+
+/// A code in the cart that saves nothing with this address and shipping method.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct UnusedCode {
+    pub code: String,
+    pub reason: DiscountReason,
+    /// It is a code for free shipping.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_for_shipping: bool,
+}
+
+impl UnusedCode {
+    pub fn new(code: String, reason: DiscountReason, is_for_shipping: bool) -> Self {
+        Self {
+            code,
+            reason,
+            is_for_shipping,
+        }
+    }
 }
 
 impl From<CheckoutQuote> for QuoteResponse {
@@ -179,6 +205,7 @@ impl From<CheckoutQuote> for QuoteResponse {
             quote,
             codes: None,
             same_price: Vec::new(),
+            unused_codes: Vec::new(),
         }
     }
 }

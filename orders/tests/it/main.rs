@@ -21,6 +21,7 @@ mod durability;
 mod encrypted;
 mod events;
 mod failover;
+mod free_shipping;
 mod idle;
 mod imported_orders;
 mod incoming;

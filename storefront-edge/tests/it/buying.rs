@@ -74,6 +74,7 @@ pub(crate) fn quote(cart: &str, country: &str, method: &str) -> Value {
     })
 }
 
+/// Two codes save nothing in `IS`.
 async fn ask_price(Json(request): Json<Value>) -> (StatusCode, Json<Value>) {
     let country = request["delivery_address"]["country"].as_str().unwrap();
     if country == "AQ" {
@@ -84,14 +85,15 @@ async fn ask_price(Json(request): Json<Value>) -> (StatusCode, Json<Value>) {
             Json(json!({"type": kind, "title": "x", "status": 400, "invalid_params": wrong})),
         );
     }
-    (
-        StatusCode::OK,
-        Json(quote(
-            NEXT_CART,
-            country,
-            request["shipping_method"].as_str().unwrap_or("standard"),
-        )),
-    )
+    let method = request["shipping_method"].as_str().unwrap_or("standard");
+    let mut quote = quote(NEXT_CART, country, method);
+    if country == "IS" {
+        quote["unused_codes"] = json!([
+            {"code": "<SHIP>", "reason": {"kind": "nothing_to_discount"}, "is_for_shipping": true},
+            {"code": "BIG", "reason": {"kind": "subtotal_too_low", "missing": 1_200}},
+        ]);
+    }
+    (StatusCode::OK, Json(quote))
 }
 
 /// Accounts have not claimed the checkout of [`CART`].

@@ -56,6 +56,16 @@ async fn nobody_buys_before_the_code_in_the_field_was_checked() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_checkout_says_why_a_code_in_the_cart_saves_nothing() {
+    let guest = Guest::start(&[]).await;
+    let form = FORM.replace("country=NO", "country=IS");
+    let page = guest.encoded_form("/checkout/update", &form).await;
+    page.has("Code &lt;SHIP&gt;: This code does not lower the price of this shipping method.");
+    page.has("Code BIG: Spend $12.00 more");
+    page.has("Buy now for");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_cart_at_the_side_takes_a_code() {
     let guest = Guest::start(&[]).await;
     will_refuse(&guest);

@@ -1,5 +1,6 @@
 //! The price of a cart.
 
+pub(crate) mod codes;
 mod customers;
 pub(crate) mod known_customers;
 pub(crate) mod own_units;

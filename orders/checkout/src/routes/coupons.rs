@@ -23,7 +23,9 @@ use crate::{
 /// Longest code in characters, like in the settings.
 const MAX_CODE: usize = 64;
 
-/// Adds the code of a discount or gift card. `409` says why a code does not lower the price.
+/// Adds the code of a discount or gift card. `409` says why a code does not lower the price. A code
+/// whose saving depends on the address or the shipping method stays, and `unused_codes` of the quote
+/// explains it.
 #[utoipa::path(post, tag = "coupon_routes", path = orders_api::paths::COUPONS, request_body = CouponRequest,
     responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 409, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn add(

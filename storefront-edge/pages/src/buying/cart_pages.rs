@@ -7,7 +7,7 @@ use axum::{
 use bytes::Bytes;
 use http::{HeaderMap, Method, StatusCode};
 use minijinja::{Value, context, value::Serde};
-use orders_api::{Cart, CartChange, CartRefusal, CouponRequest, DiscountReason, paths};
+use orders_api::{Cart, CartChange, CartRefusal, CouponRequest, DiscountReason, UnusedCode, paths};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storefront_edge_gateway::{cookies, sign_in::json_headers};
@@ -360,6 +360,21 @@ impl RefusedCode {
         };
         Self {
             code: code.trim().to_owned(),
+            why: Text(why),
+            missing,
+        }
+    }
+
+    /// For a code that stays in the cart.
+    pub(super) fn unused(unused: UnusedCode, is_guest: bool) -> Self {
+        let (why, missing) = match &unused.reason {
+            DiscountReason::NothingToDiscount if unused.is_for_shipping => {
+                ("code-other-shipping", 0)
+            }
+            reason => in_words(reason, is_guest),
+        };
+        Self {
+            code: unused.code,
             why: Text(why),
             missing,
         }

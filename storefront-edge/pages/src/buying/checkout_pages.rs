@@ -344,6 +344,7 @@ async fn page_of(
         )
     });
     let mut changed = Vec::new();
+    let mut unused = Vec::new();
     let mut no_price = NoPrice::default();
     let before = form.shown();
     if feedback.keeps_price {
@@ -372,7 +373,12 @@ async fn page_of(
             feedback.note = Some(OTHER_CART);
         }
         match priced {
-            Ok(QuoteResponse { quote, .. }) => {
+            Ok(QuoteResponse {
+                quote,
+                unused_codes,
+                ..
+            }) => {
+                unused = unused_codes;
                 if feedback.note.is_some() {
                     changed = cost::changes(&before.price, &quote);
                 }
@@ -393,7 +399,11 @@ async fn page_of(
     form.quote_id.get_or_insert_default();
     let goods = goods::look_up(shop, context, cart.lines.iter().map(|line| &line.sku)).await;
     let is_guest = shop.sessions.is_guest(headers);
+    let unused = unused
+        .into_iter()
+        .map(|code| RefusedCode::unused(code, is_guest));
     let content = context! {
+        unused_codes => Serde(unused.collect::<Vec<_>>()),
         deliver_to => Serde(form.normalized_address()), has_billing => form.request().billing.is_some(), refused_code => Serde(feedback.refused_code),
         is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known => form.is_complete() && feedback.wrong.is_empty(), form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
         changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy,

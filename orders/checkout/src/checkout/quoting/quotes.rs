@@ -242,21 +242,6 @@ impl Quotes {
         }
     }
 
-    /// Why an entered code does not lower the price. `None`: it does.
-    pub(crate) async fn reason_against(
-        &self,
-        priced: &Priced,
-        code: &str,
-    ) -> Option<DiscountReason> {
-        let id = self.settings.get().await?.discount_of(code)?.id.clone();
-        let why = priced
-            .quote
-            .explain
-            .iter()
-            .find(|why| why.subject == Subject::Discount(id.clone()))?;
-        (!matches!(why.result, DiscountReason::Applied { .. })).then(|| why.result.clone())
-    }
-
     /// Leaves out a line whose stock is not known.
     async fn backordered(&self, context: &CallContext, cart: &CartRecord) -> BTreeMap<Sku, u32> {
         let mut reads = Vec::new();

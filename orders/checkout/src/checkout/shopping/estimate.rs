@@ -7,7 +7,10 @@ use crate::{
     cart::CartRecord,
     checkout::{
         checkouts::{Checkouts, NotBought},
-        quoting::quotes::{self, Choice, NoQuote, Offers},
+        quoting::{
+            codes,
+            quotes::{self, Choice, NoQuote, Offers},
+        },
     },
 };
 
@@ -84,8 +87,8 @@ impl Checkouts {
         {
             estimate.savings = savings(&priced, &settings);
             for code in &cart.codes {
-                let reason = self.quotes.reason_against(&priced, code).await;
-                let useless = reason.map(|reason| (code.clone(), reason));
+                let unused = codes::unused(&settings, &priced.quote, code);
+                let useless = unused.map(|unused| (unused.code, unused.reason));
                 estimate.useless_codes.extend(useless);
             }
         }

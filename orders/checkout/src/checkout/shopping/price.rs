@@ -1,9 +1,7 @@
 //! The price of a cart: in the cart, in a quote, and with a code.
 
 use orders_api::{Cart, CheckoutQuote, MAX_CART_CODES, QuoteRequest, QuoteResponse, WayToPay};
-use orders_pricing::{
-    DeliveryPlace, DiscountReason, Id, Place, Priced, Subject, Wanted, same_code,
-};
+use orders_pricing::{DeliveryPlace, DiscountReason, Id, Place, Priced, Wanted, same_code};
 use orders_records::{EnteredCard, gift_cards};
 use storefront_types::Country;
 use texts::clean;
@@ -13,7 +11,10 @@ use crate::{
     checkout::{
         checkouts::{Checkouts, NotBought},
         ledger::purchase::Service,
-        quoting::quotes::{self, Choice, Offers},
+        quoting::{
+            codes,
+            quotes::{self, Choice, NoQuote, Offers},
+        },
     },
 };
 
@@ -168,6 +169,13 @@ impl Checkouts {
             .price_with_input(&self.services.context, cart, choice)
             .await?;
         let same_price = quotes::same_price(cart.id, &priced, input);
+        let mut unused_codes = Vec::new();
+        if !cart.codes.is_empty()
+            && let Some(settings) = self.quotes.settings.get().await
+        {
+            let unused = |code: &String| codes::unused(&settings, &priced.quote, code);
+            unused_codes.extend(cart.codes.iter().filter_map(unused));
+        }
         let offers = Offers::of(&mut priced);
         let delivery = delivery.ok_or(NotBought::NotDelivered)?;
         let quote = quotes::stored(cart, delivery, priced, self.carts.clock.now_s());
@@ -184,6 +192,7 @@ impl Checkouts {
         let mut response = QuoteResponse::from(shown);
         response.codes = Some(priced_cart.codes);
         response.same_price = same_price;
+        response.unused_codes = unused_codes;
         Ok(response)
     }
 
@@ -217,7 +226,8 @@ impl Checkouts {
         }
     }
 
-    /// Adds the code of a discount or gift card, if it lowers what the shopper pays.
+    /// Adds the code of a discount or gift card, if it can lower what the shopper pays with any
+    /// address and shipping method.
     pub async fn add_code(&mut self, owner: &Owner, code: &str) -> Result<CartRecord, Refused> {
         let other = |reason: NotBought| Refused::Other(reason);
         let code = &self.quotes.spelled(code).await;
@@ -237,24 +247,28 @@ impl Checkouts {
         cart.codes.push(clean::line(code));
         let priced = self
             .quotes
-            .price(&self.services.context, &cart, Choice::default())
-            .await
-            .map_err(|error| other(error.into()))?;
+            .price(&self.services.context, &cart, Choice::default());
+        let priced = match priced.await {
+            Ok(priced) => Some(priced),
+            // The shopper's address may get a parcel, although the market's country gets none.
+            Err(NoQuote::NotDelivered) => None,
+            Err(error) => return Err(other(error.into())),
+        };
+        let settings = self.quotes.settings.get().await;
+        let settings = settings.ok_or_else(|| other(NoQuote::Unavailable.into()))?;
         let mut card = None;
-        if priced
-            .quote
-            .explain
-            .iter()
-            .any(|why| matches!(&why.subject, Subject::Code(unknown) if same_code(unknown, code)))
-        {
+        if settings.discount_of(code).is_none() {
             let found = self.orders.gift_card(code).await;
             card = Some(
                 found
                     .map_err(|_| other(NotBought::Unavailable(Service::Database)))?
                     .ok_or(Refused::Unknown)?,
             );
-        } else if let Some(reason) = self.quotes.reason_against(&priced, code).await {
-            return Err(Refused::Because(reason));
+        } else if let Some(priced) = priced
+            && let Some(unused) = codes::unused(&settings, &priced.quote, code)
+            && !codes::depends_on_delivery(&settings, &unused)
+        {
+            return Err(Refused::Because(unused.reason));
         }
         let change = self.carts.change(owner, |cart| {
             match &card {
