@@ -11,6 +11,8 @@ mod feed_id;
 mod lookup;
 pub mod messages;
 mod product;
+mod product_details;
+mod redirect;
 mod review;
 mod seller;
 mod shop;
@@ -33,6 +35,8 @@ pub use product::{
     RatingFacet, STANDARD_TAX, TAX_EXEMPT, UnitPrice, ValueFacet, Variant, VariantOption,
     VariantStock, pictured_option,
 };
+pub use product_details::{PageDetails, ProductDetails};
+pub use redirect::{MAX_REDIRECT_HOPS, Redirect};
 pub use review::{
     AdminReview, BuyAgain, OwnReview, Related, Review, ReviewDecision, ReviewFields, ReviewPage,
     ReviewReport, ReviewState, UploadedPicture,
@@ -80,6 +84,8 @@ pub mod paths {
     pub const SELLER_NOTICES: &str = "/internal/v1/seller-notices";
     /// Products for search engines, 20,000 numbers in each part. Internal.
     pub const SITEMAP: &str = "/internal/v1/sitemaps/{number}";
+    /// `?url=`: the [`crate::Redirect`] for a path and query. It needs no PostgreSQL. Internal.
+    pub const REDIRECT: &str = "/internal/v1/redirect";
     /// `?shop_url=&after=`: a part of the feed for Google Merchant Center. Internal.
     pub const GOOGLE_FEED: &str = "/internal/v1/google-feed";
     /// Images of products and reviews.
@@ -115,6 +121,9 @@ pub mod paths {
         pub const BATCH: &str = "/admin/v1/products/batch";
         pub const CATEGORIES: &str = "/admin/v1/categories";
         pub const CATEGORY: &str = "/admin/v1/categories/{id}";
+        pub const REDIRECTS: &str = "/admin/v1/redirects";
+        pub const REDIRECT: &str = "/admin/v1/redirects/{id}";
+        pub const IMPORT_REDIRECTS: &str = "/admin/v1/redirects/import";
         pub const REVIEWS: &str = "/admin/v1/reviews";
         pub const REVIEW: &str = "/admin/v1/reviews/{id}";
         pub const SYNONYMS: &str = "/admin/v1/synonyms/{language}";

@@ -173,6 +173,20 @@ storefront_types::declare_messages! {
     invalid_page_language() as invalid_language_tag = "use languages such as en";
     invalid_translated_line() =
         "use languages such as en, and texts of 1 to 500 characters on one line";
+    invalid_redirect_source(max) =
+        "use an old URL or its path, such as /old-page, of at most {max} bytes; the home page cannot redirect";
+    invalid_redirect_target(max) =
+        "use a path of this shop, such as /products/lamp, of at most {max} bytes; redirects cannot lead to other sites";
+    redirect_loop() = "this leads back to the old URL, or through too many redirects; choose the final page";
+    redirect_exists(target) = "this URL already leads to {target}; change that redirect";
+    redirect_repeated(number) = "row {number} has the same old URL with another target; keep one of them";
+    not_a_redirect_file() =
+        "the file needs the columns Redirect from and Redirect to, as in Shopify's export of URL redirects";
+    too_many_redirect_rows(max) = "a file has at most {max} redirects; split it";
+    old_url_skipped(url) = "{url:?} is no URL of a product page, so it gets no redirect";
+    seo_text_too_long(column, max) = "{column} has more than {max} characters, so it is left out";
+    seo_text_is_template(column) =
+        "{column} has placeholders that only the old shop can fill, so it is left out";
     too_many_redirects() = "the other shop redirects without end";
     image_too_large(max_megapixels, max_side) =
         "the picture has too many pixels; make it smaller, to at most {max_megapixels} megapixels and {max_side} pixels a side";

@@ -23,6 +23,7 @@ use storefront_types::{Problem, ProblemType, ProductId, SellerId};
 use crate::{
     categories,
     fields::{fields, parse_product},
+    seo::Seo,
 };
 
 pub(crate) fn product_id(text: &str) -> Result<ProductId, ProblemResponse> {
@@ -161,7 +162,8 @@ pub(crate) async fn published(
 
 /// The fields of a product as JSON.
 pub(crate) fn content(record: ProductRecord) -> Result<Value, ProblemResponse> {
-    serde_json::to_value(fields(record)).map_err(|_| ProblemType::Internal.into())
+    let fields = Seo::of(&record).beside(fields(record));
+    serde_json::to_value(fields).map_err(|_| ProblemType::Internal.into())
 }
 
 fn merged(mut document: Value, patch: Value) -> Result<Value, ProblemResponse> {
@@ -224,14 +226,9 @@ pub(crate) fn not_written(error: sqlx::Error) -> ProblemResponse {
 
 pub(crate) fn answer(status: StatusCode, saved: Saved) -> Response {
     let version = saved.revision.version;
-    with_etag(
-        private(
-            status,
-            &AdminProduct {
-                revision: saved.revision,
-                fields: fields(saved.record),
-            },
-        ),
-        version,
-    )
+    let product = Seo::of(&saved.record).beside(AdminProduct {
+        revision: saved.revision,
+        fields: fields(saved.record),
+    });
+    with_etag(private(status, &product), version)
 }

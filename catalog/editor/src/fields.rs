@@ -16,6 +16,8 @@ use storefront_service::parse_object;
 use storefront_types::{FieldError, Message, Problem, Sku};
 use texts::clean;
 
+use crate::seo::Seo;
+
 /// Every wrong field, with its first reason.
 struct FieldErrors(Vec<FieldError>);
 
@@ -31,9 +33,10 @@ impl FieldErrors {
 /// Parses a whole product. The problem names every wrong field. `before`: the product that it
 /// replaces.
 pub(crate) fn parse_product(
-    document: Value,
+    mut document: Value,
     before: Option<&ProductRecord>,
 ) -> Result<ProductRecord, Problem> {
+    let (seo, wrong_seo) = Seo::take(&mut document);
     let (fields, wrong) = parse_object::<ProductFields>(document);
     let mut wrong = FieldErrors(wrong);
     let product = fields.map(|mut fields| {
@@ -41,6 +44,8 @@ pub(crate) fn parse_product(
         clean_descriptions(&mut fields, before, &mut wrong);
         product(fields, &mut wrong)
     });
+    wrong.0.extend(wrong_seo);
+    let product = product.map(|product| seo.add_to(product));
     if let Some(product) = &product {
         if before.is_some_and(|before| before.owner != product.owner) {
             let reason = "a product cannot change its seller; copy it to the other one";
@@ -192,6 +197,8 @@ fn product(mut fields: ProductFields, wrong: &mut FieldErrors) -> ProductRecord 
         former_handles: Vec::new(),
         title: fields.title,
         description: fields.description,
+        seo_title: None,
+        seo_description: None,
         vendor: fields.vendor,
         category: fields.category,
         tags: fields.tags,

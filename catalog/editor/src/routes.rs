@@ -41,7 +41,7 @@ use crate::{
     },
     copies,
     fields::parse_product,
-    names, shop, variants,
+    names, redirects, seo, shop, variants,
 };
 
 /// A product with 2,048 variants has 400 KB.
@@ -75,7 +75,7 @@ pub struct Editor {
 
 /// Products, categories and the shop profile in the admin API.
 pub fn staff_routes() -> OpenApiRouter<Editor> {
-    OpenApiRouter::default()
+    let mut routes = OpenApiRouter::default()
         .routes(routes!(list, create))
         .routes(routes!(show, change, delete))
         .routes(routes!(add_picture))
@@ -86,12 +86,22 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(batch::batch))
         .routes(routes!(categories::list, categories::create))
         .routes(routes!(categories::change))
+        .routes(routes!(
+            redirects::list_redirects,
+            redirects::create_redirect
+        ))
+        .routes(routes!(
+            redirects::change_redirect,
+            redirects::delete_redirect
+        ))
         .routes(routes!(shop::show, shop::change))
         .routes(routes!(shop::add_shop_picture))
         .routes(routes!(brand_images::show))
         .routes(routes!(brand_images::upload, brand_images::remove))
         .routes(routes!(copies::copy))
-        .routes(routes!(audit_log))
+        .routes(routes!(audit_log));
+    seo::document(routes.get_openapi_mut());
+    routes
 }
 
 /// Products, the newest first.

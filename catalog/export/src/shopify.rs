@@ -55,6 +55,8 @@ const HEADER: [&str; 39] = [
 /// Sellers cannot import these fields.
 const MORE_FIELDS: [&str; 1] = ["More Fields"];
 
+const SEO: [&str; 2] = ["SEO Title", "SEO Description"];
+
 pub(crate) struct Writer<W: Write> {
     csv: csv::Writer<W>,
     /// An import takes it for prices without a currency, so the file names only the others.
@@ -84,7 +86,7 @@ impl<W: Write> Writer<W> {
 
     pub(crate) fn add_header(&mut self) -> csv::Result<()> {
         let more = MORE_FIELDS.iter().filter(|_| !self.is_for_seller);
-        self.csv.write_record(HEADER.iter().chain(more))
+        self.csv.write_record(HEADER.iter().chain(more).chain(&SEO))
     }
 }
 
@@ -138,6 +140,8 @@ impl<W: Write> ProductWriter for Writer<W> {
                     String::new()
                 });
             }
+            let seo = [&product.seo_title, &product.seo_description];
+            row.extend(seo.map(|text| text.clone().filter(|_| nth == 0).unwrap_or_default()));
             // Any CSV file may be opened in a spreadsheet, which would run a text such as `=1+1`.
             let cells = row.iter().map(|cell| spreadsheet::text(cell));
             self.csv.write_record(cells)?;

@@ -14,6 +14,7 @@ pub mod output;
 pub mod price_history;
 pub mod price_rules;
 pub mod record;
+pub mod redirects;
 pub mod response;
 pub mod rules;
 pub mod sales;

@@ -18,6 +18,11 @@ pub struct ProductRecord {
     pub former_handles: Vec<String>,
     pub title: String,
     pub description: String,
+    /// Stored also as `null`, so that an import can remove it.
+    #[serde(default)]
+    pub seo_title: Option<String>,
+    #[serde(default)]
+    pub seo_description: Option<String>,
     pub vendor: Option<String>,
     pub category: Option<String>,
     pub tags: Vec<String>,

@@ -19,6 +19,10 @@ pub const MAX_TEXT: usize = 500;
 /// Longest description, in characters. A page of text has 3,000.
 pub(crate) const MAX_DESCRIPTION: usize = 100_000;
 
+/// Longest description for search engines, in characters. They show about 160, and other shops
+/// store up to 512.
+pub const MAX_SEO_DESCRIPTION: usize = 1_000;
+
 /// Longest name and addresses of a manufacturer, in characters.
 const MAX_MANUFACTURER: usize = 1_000;
 
@@ -191,6 +195,16 @@ pub fn violations(product: &ProductRecord) -> Vec<Violation> {
         found.handle(FieldPath::Field("handle"), &product.handle);
     }
     found.description(FieldPath::Field("description"), &product.description);
+    for (name, text, most) in [
+        ("seo_title", &product.seo_title, MAX_TEXT),
+        (
+            "seo_description",
+            &product.seo_description,
+            MAX_SEO_DESCRIPTION,
+        ),
+    ] {
+        found.paragraphs(FieldPath::Field(name), text.as_deref(), most);
+    }
     for (name, text) in [
         ("vendor", &product.vendor),
         ("category", &product.category),

@@ -23,8 +23,8 @@ pub(crate) use facet_counts::Counts;
 pub(crate) use facet_values::{FacetValue, FacetValues, category_slug};
 pub(crate) use heads::continues;
 pub(crate) use schema::{
-    Analyzers, Fields, IndexedProduct, definition, document, extras, extras_key, schema, settings,
-    sku_keys,
+    Analyzers, Fields, IndexedProduct, definition, document, extras, extras_key, redirect, schema,
+    settings, sku_keys,
 };
 pub(crate) use segments::pairs;
 pub use snapshot::Snapshot;

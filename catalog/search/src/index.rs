@@ -16,7 +16,7 @@ use std::{
 };
 
 use catalog_products::{
-    database, leadership::Leadership, seller, store, store::SHOP, wakeups::Due,
+    database, leadership::Leadership, redirects, seller, store, store::SHOP, wakeups::Due,
 };
 use commits::{LONGEST_WAIT, MAX_PENDING};
 use copy::Follower;
@@ -374,6 +374,10 @@ impl Indexer {
                     .on_sale
                     .iter()
                     .try_for_each(|product| writer.add(product))?;
+                changes
+                    .redirects
+                    .iter()
+                    .try_for_each(|redirect| writer.add_redirect(redirect))?;
                 let since_change = match is_current {
                     true => changed_at.elapsed(),
                     false => Duration::ZERO,
@@ -444,7 +448,23 @@ impl Indexer {
         blocking(move || work(&mut writer.lock().unwrap_or_else(PoisonError::into_inner))).await
     }
 
-    /// Creates the index from all products.
+    async fn add_redirects(&self, writer: &Arc<Mutex<Writer>>) -> anyhow::Result<()> {
+        let mut before = None;
+        loop {
+            let mut sql = self.pool.acquire().await?;
+            let batch = redirects::list(&mut sql, "", before, CHANGES).await?;
+            let Some(last) = batch.last() else {
+                return Ok(());
+            };
+            before = Some(last.id);
+            let add = move |writer: &mut Writer| {
+                batch.iter().try_for_each(|one| writer.add_redirect(one))
+            };
+            self.with(writer, add).await?;
+        }
+    }
+
+    /// Creates the index from all products and redirects.
     async fn build(
         &self,
         writer: &Arc<Mutex<Writer>>,
@@ -488,6 +508,7 @@ impl Indexer {
                 return Ok(());
             }
         }
+        self.add_redirects(writer).await?;
         self.with(writer, move |writer| writer.commit(Some(sequence)))
             .await?;
         tracing::info!(

@@ -4,6 +4,7 @@
 pub mod documents;
 mod index;
 mod purge_feed;
+mod redirects;
 mod routes;
 pub mod search;
 mod sitemap;

@@ -11,7 +11,7 @@ use axum::{
 };
 use catalog_api::{
     Branding, CatalogChange, Category, Goods, GoodsRequest, MAX_PRICE_SKUS, PriceQuotes,
-    PricesRequest, Product, ProductNames, ProductPage, ShopProfile, messages, paths,
+    PricesRequest, ProductDetails, ProductNames, ProductPage, ShopProfile, messages, paths,
 };
 use catalog_products::{
     option_translations,
@@ -30,7 +30,7 @@ use utoipa::{IntoParams, IntoResponses};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
-    index, search,
+    index, redirects, search,
     search::{Cursor, ProductsQuery},
     sitemap,
     state::Catalog,
@@ -75,6 +75,7 @@ pub fn routes() -> OpenApiRouter<Catalog> {
         .route(paths::GOODS, post(goods))
         .route(paths::UNKNOWN_NAMES, post(unknown_names))
         .route(paths::SITEMAP, get(sitemap::chunk))
+        .route(paths::REDIRECT, get(redirects::find))
         .route(paths::BRAND, get(brand))
         .route(PRICE_RULES, get(price_rules))
         .route(index::LIST, get(index::list))
@@ -133,7 +134,7 @@ async fn products(
 /// Returns one product, by id or by a handle of any language. For a former handle, `moved_to` of the
 /// problem is the current one.
 #[utoipa::path(get, path = paths::PRODUCT, params(("id_or_handle" = String, Path), LanguageQuery),
-    responses((status = 200, body = Product), (status = 404, content_type = "application/problem+json", body = Problem), Refusal))]
+    responses((status = 200, body = ProductDetails), (status = 404, content_type = "application/problem+json", body = Problem), Refusal))]
 async fn product(
     State(catalog): State<Catalog>,
     headers: HeaderMap,
@@ -152,10 +153,12 @@ async fn product(
         let content = &mut product.content;
         option_translations::translate(content, reader.language, shop);
         let language = &snapshot.state.language;
-        Ok(view::product(product, stock, reader, language))
+        let page = view::page_details(&product.content, reader);
+        let product = view::product(product, stock, reader, language);
+        Ok(ProductDetails::new(product, page))
     });
     Ok(match found.await? {
-        Ok(product) => cacheable_json(&headers, &product, &format!("product:{}", product.id)),
+        Ok(found) => cacheable_json(&headers, &found, &format!("product:{}", found.product.id)),
         Err(Some(handle)) => moved(&handle),
         Err(None) => not_found(),
     })

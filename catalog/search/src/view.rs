@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use catalog_api::{
-    ContentsUnit, Good, ListItem, MAX_LOOKS, PriceQuote, PriceUnit, PricingAttributes, Product,
-    ProductOption, ShopProfile, Supply, TAX_EXEMPT, TranslationFields, UnitPrice, Variant,
+    ContentsUnit, Good, ListItem, MAX_LOOKS, PageDetails, PriceQuote, PriceUnit, PricingAttributes,
+    Product, ProductOption, ShopProfile, Supply, TAX_EXEMPT, TranslationFields, UnitPrice, Variant,
     VariantStock, pictured_option,
 };
 use catalog_products::{
@@ -78,6 +78,22 @@ fn translation<'a>(
     language: Option<&str>,
 ) -> Option<&'a TranslationFields> {
     content.translations.get(language?)
+}
+
+/// The texts for search engines are in the product's own language, so translations go before them.
+pub(crate) fn page_details(content: &ProductRecord, reader: Reader<'_>) -> PageDetails {
+    let texts = translation(content, reader.language);
+    let mut page = PageDetails::default();
+    if texts.is_none_or(|texts| texts.title.is_none()) {
+        page.seo_title.clone_from(&content.seo_title);
+    }
+    if texts.is_none_or(|texts| texts.description.as_deref().is_none_or(str::is_empty)) {
+        page.seo_description.clone_from(&content.seo_description);
+    }
+    for variant in content.variants.iter().filter(|one| one.weight_g > 0) {
+        page.weights_g.insert(variant.sku.clone(), variant.weight_g);
+    }
+    page
 }
 
 /// The colors of a product, if each has its own image.

@@ -193,6 +193,24 @@ pub(crate) fn extras(fields: &Fields, product: ProductId, json: &[u8]) -> Tantiv
     document
 }
 
+/// The key of the document with the redirect from a URL. Like [`extras_key`], no name has it.
+pub(crate) fn redirect_key(source: &str) -> u64 {
+    hash(&[&[0xfe], source.as_bytes()].concat())
+}
+
+/// The document of a redirect. It is replaced and removed by its id, like that of a product.
+pub(crate) fn redirect(
+    fields: &Fields,
+    id: uuid::Uuid,
+    source: &str,
+    json: &[u8],
+) -> TantivyDocument {
+    let mut document = no_product(fields, json);
+    document.add_u64(fields.name, key(&id.to_string()));
+    document.add_u64(fields.name, redirect_key(source));
+    document
+}
+
 /// The document of a product that only its id, its handle and its SKUs find.
 fn unlisted(fields: &Fields, product: &IndexedProduct) -> serde_json::Result<TantivyDocument> {
     let mut document = no_product(fields, &serde_json::to_vec(product)?);

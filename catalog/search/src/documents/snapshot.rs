@@ -7,7 +7,7 @@ use std::{
     time::Instant,
 };
 
-use catalog_api::{BrandImages, Rating, ShopProfile, SitemapProduct, named_sku};
+use catalog_api::{BrandImages, Rating, Redirect, ShopProfile, SitemapProduct, named_sku};
 use catalog_products::{extras::Extras, hash::key, seller::Sellers};
 use orders_api::PriceRules;
 use quick_cache::{Weighter, sync::Cache};
@@ -30,7 +30,7 @@ use super::{
     option_order::OptionOrder,
     prices::Currencies,
     repricing::Repricing,
-    schema::{Fields, IndexedProduct, extras_key},
+    schema::{Fields, IndexedProduct, extras_key, redirect_key},
     synonyms::Synonyms,
     variants::{self, Variants},
 };
@@ -150,8 +150,8 @@ pub struct CommitState {
 /// words only as they stand between spaces. Version 2 had only the products' own prices.
 /// Version 3 split compounds only in the language of their text. Version 4 lacked the SKUs as the
 /// feed shortens them. Version 5 lacked the prices and options of each variant. Version 6 had list
-/// prices during a sale.
-pub(crate) const CONTENT: u32 = 7;
+/// prices during a sale. Version 7 lacked redirects and the texts for search engines.
+pub(crate) const CONTENT: u32 = 8;
 
 impl CommitState {
     /// The merchant's order of a category. Lower positions come first.
@@ -359,6 +359,13 @@ impl Snapshot {
             former.any(|former| former == name)
         });
         Some(moved?.content.handle)
+    }
+
+    pub(crate) fn redirect(&self, source: &str) -> Option<Redirect> {
+        let term = Term::from_field_u64(self.fields.name, redirect_key(source));
+        let read = |address| serde_json::from_slice::<Redirect>(&self.stored(address)?).ok();
+        let mut found = self.find(&term).into_iter().filter_map(read);
+        found.find(|redirect| redirect.from == source)
     }
 
     /// What the page of a product shows beside it. `None` in an index that lacks all extras.

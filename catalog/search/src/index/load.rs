@@ -2,12 +2,12 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use catalog_api::{Boosts, BrandImages, ProductState, Rating, ShopProfile, Synonyms};
+use catalog_api::{Boosts, BrandImages, ProductState, Rating, Redirect, ShopProfile, Synonyms};
 use catalog_products::{
     extras,
     extras::Extras,
     record::{ProductRecord, category_path, slug},
-    rules,
+    redirects, rules,
     store::{BOOSTS, BRAND_IMAGES, PRICE_RULES, SHOP},
 };
 use orders_api::PriceRules;
@@ -160,10 +160,11 @@ async fn on_sale(
     Ok(products)
 }
 
-/// Products of at most `limit` changes after `sequence`, and the sequence of the newest one.
+/// Products and redirects of at most `limit` changes after `sequence`, and the sequence of the newest one.
 pub(super) struct Changes {
     pub(super) ids: Vec<Uuid>,
     pub(super) on_sale: Vec<Loaded>,
+    pub(super) redirects: Vec<Redirect>,
     pub(super) sequence: i64,
 }
 
@@ -181,8 +182,13 @@ pub(super) async fn changes(
         .bind(&ids)
         .fetch_all(pool)
         .await?;
+    let redirects = match rows.len() < ids.len() {
+        true => redirects::by_ids(&mut *pool.acquire().await?, &ids).await?,
+        false => Vec::new(),
+    };
     Ok(Changes {
         ids,
+        redirects,
         on_sale: on_sale(pool, &rows, settings).await?,
         sequence,
     })

@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use catalog_api::{BrandImages, ShopProfile};
+use catalog_api::{BrandImages, Redirect, ShopProfile};
 use catalog_products::{hash::key, seller::Sellers};
 use orders_api::PriceRules;
 use storefront_types::ProductId;
@@ -106,6 +106,14 @@ impl Writer {
                 .add_document(documents::extras(&self.fields, product.id, &json))?;
         }
         self.pending += 1;
+        Ok(())
+    }
+
+    /// Call [`Self::remove`] with its id first, unless the index is new.
+    pub(super) fn add_redirect(&mut self, redirect: &Redirect) -> anyhow::Result<()> {
+        let json = serde_json::to_vec(redirect)?;
+        let document = documents::redirect(&self.fields, redirect.id, &redirect.from, &json);
+        self.writer.add_document(document)?;
         Ok(())
     }
 
