@@ -18,7 +18,9 @@ use texts::{clean, number::Separators};
 use time::Date;
 
 use crate::{
-    damage, frame,
+    damage,
+    dropped::DroppedColumns,
+    frame,
     header::{Cells, Header},
     key::{Key, key},
     listing::{Listing, Numbers},
@@ -136,6 +138,8 @@ pub(crate) struct Products {
     handles: HashMap<Key, u32>,
     /// Some rows name no product, or swallowed others.
     lacks_names: bool,
+    /// The filled columns that the import does not use.
+    dropped: Vec<String>,
     /// What the merchant said about the columns.
     pub(crate) assigned: Vec<Column>,
     /// The number of the last row, if it has totals instead of a product.
@@ -227,6 +231,7 @@ impl Products {
             false => columns(table.header(), assigned),
         };
         let mut spool = BufWriter::new(SpooledTempFile::new(MAX_IN_MEMORY));
+        let mut dropped = DroppedColumns::new(&header);
         let mut offset = 0;
         let mut groups = Groups::default();
         let mut places: Vec<Place> = Vec::new();
@@ -251,6 +256,7 @@ impl Products {
             if places.is_empty() && keys.is_empty() && frame::has_units(&row.cells) {
                 continue;
             }
+            dropped.note(source, &cells);
             // Without its handle, the row may belong to another product than its title says.
             let lacks_handle = cells.get("handle").is_some_and(|handle| handle.is_empty());
             lacks_names |= keys.is_empty() || lacks_handle;
@@ -275,6 +281,7 @@ impl Products {
         let spool = spool.into_inner().map_err(io::IntoInnerError::into_error)?;
         let separators = separators(&numbers, separator);
         Ok(Self {
+            dropped: dropped.names(&header),
             parser: Arc::new(Parser {
                 source,
                 header,
@@ -324,8 +331,8 @@ impl Products {
         (self.count == 0).then_some("has no products")
     }
 
-    pub(crate) fn unknown_columns(&self) -> &[String] {
-        &self.parser.header.unknown
+    pub(crate) fn dropped_columns(&self) -> &[String] {
+        &self.dropped
     }
 
     /// The next product, or `None` at the end.

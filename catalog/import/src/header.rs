@@ -3,7 +3,10 @@
 use std::{
     borrow::Cow,
     collections::{BTreeMap, HashMap},
-    sync::Arc,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use catalog_products::rules::shorten;
@@ -72,6 +75,23 @@ fn template(plain: &str) -> (String, Vec<&str>) {
     (template.join(" "), numbers.collect())
 }
 
+/// Columns for search engines, which files of every source can have. WooCommerce has those of its
+/// extensions.
+const SEO_COLUMNS: [(&str, &str); 4] = [
+    (
+        "seo title",
+        "meta title|page title|seo titel|meta titel|balise titre|meta título|meta titolo|meta yoast wpseo title|\
+         meta rank math title|meta aioseo title|meta seopress titles title",
+    ),
+    (
+        "seo description",
+        "meta description|seo beschreibung|meta beschreibung|meta descripción|meta descrizione|meta yoast wpseo metadesc|\
+         meta rank math description|meta aioseo description|meta seopress titles desc",
+    ),
+    ("old url", "url|product url|product link|alte url"),
+    ("url path", ""),
+];
+
 /// The columns that a source writes.
 #[derive(Debug)]
 pub(crate) struct Dictionary {
@@ -79,21 +99,20 @@ pub(crate) struct Dictionary {
     names: HashMap<String, &'static str>,
     /// Beginnings of names that end with the name of a place.
     starts: Vec<&'static str>,
-    /// Columns that the shop does not use. `*` at the end stands for more words.
-    ignored: &'static [&'static str],
     /// The other columns have the names of places, with the units there.
     has_places: bool,
+    /// The exceptions from that. `*` at the end stands for more words.
+    ignored: &'static [&'static str],
+    /// The import reads the first column only in rows that leave the second one empty.
+    fallback: Option<(&'static str, &'static str)>,
 }
 
 impl Dictionary {
     /// Each entry has an English name, and its other spellings between `|`. `*` at the end stands
     /// for more words.
-    pub(crate) fn new(
-        columns: &'static [(&'static str, &'static str)],
-        ignored: &'static [&'static str],
-    ) -> Self {
+    pub(crate) fn new(columns: &'static [(&'static str, &'static str)]) -> Self {
         let mut names = HashMap::new();
-        for (english, others) in columns {
+        for (english, others) in SEO_COLUMNS.iter().chain(columns) {
             for name in others.split('|').chain([*english]) {
                 let name = name.trim();
                 if !name.is_empty() {
@@ -107,14 +126,23 @@ impl Dictionary {
         Self {
             names,
             starts: starts.collect(),
-            ignored,
             has_places: false,
+            ignored: &[],
+            fallback: None,
         }
     }
 
-    pub(crate) fn with_places(self) -> Self {
+    pub(crate) fn with_places(self, ignored: &'static [&'static str]) -> Self {
         Self {
             has_places: true,
+            ignored,
+            ..self
+        }
+    }
+
+    pub(crate) fn with_fallback(self, column: &'static str, instead_of: &'static str) -> Self {
+        Self {
+            fallback: Some((column, instead_of)),
             ..self
         }
     }
@@ -212,7 +240,10 @@ pub(crate) struct Header {
     by_name: HashMap<String, usize>,
     /// Columns with a text in any row. Nobody uses the others, so they change nothing.
     is_used: Vec<bool>,
-    pub(crate) unknown: Vec<String>,
+    /// Columns from which the source has taken a text.
+    was_read: Vec<AtomicBool>,
+    /// The positions of the dictionary's fallback, and of the column that goes before it.
+    pub(crate) fallback: Option<(usize, usize)>,
     /// Columns with the names of places.
     places: Vec<usize>,
     /// The day of the import.
@@ -234,7 +265,8 @@ impl Header {
             columns: Vec::new(),
             by_name: HashMap::new(),
             is_used: vec![false; cells.len()],
-            unknown: Vec::new(),
+            was_read: cells.iter().map(|_| AtomicBool::new(false)).collect(),
+            fallback: None,
             places: Vec::new(),
             today,
             date_order: DateOrder::default(),
@@ -252,10 +284,6 @@ impl Header {
                     .filter(|english| assigned.values().all(|chosen| chosen != english)),
             };
             match english {
-                // The merchant has to know which of two prices the shop takes.
-                Some(english) if english == "price" && header.by_name.contains_key(&english) => {
-                    header.unknown.push(name.clone());
-                }
                 // The first of several columns with one name counts.
                 Some(english) => {
                     if english.contains("date")
@@ -268,11 +296,27 @@ impl Header {
                 }
                 None if plain.is_empty() || dictionary.ignores(&plain) => {}
                 None if dictionary.has_places => header.places.push(at),
-                None => header.unknown.push(name.clone()),
+                None => {}
             }
             header.columns.push(name.into());
         }
+        header.fallback = dictionary.fallback.and_then(|(column, instead_of)| {
+            Some((
+                *header.by_name.get(column)?,
+                *header.by_name.get(instead_of)?,
+            ))
+        });
         header
+    }
+
+    /// The columns that the source can read.
+    pub(crate) fn known(&self) -> impl Iterator<Item = usize> {
+        self.by_name.values().chain(&self.places).copied()
+    }
+
+    /// Returns whether a column has a text, and the source has taken none from it so far.
+    pub(crate) fn is_unread(&self, column: usize) -> bool {
+        self.is_used[column] && !self.was_read[column].load(Ordering::Relaxed)
     }
 
     pub(crate) fn note_use(&mut self, cells: &StringRecord) {
@@ -293,7 +337,8 @@ impl Header {
             columns,
             by_name,
             is_used,
-            unknown: _,
+            was_read: _,
+            fallback: _,
             places,
             today,
             date_order,
@@ -312,9 +357,11 @@ impl Header {
         &self.columns
     }
 
-    /// Returns whether the import reads a column.
+    /// Returns whether the import reads a column. Those for search engines check their own cells.
     pub(crate) fn reads(&self, column: usize) -> bool {
-        self.by_name.values().any(|at| *at == column)
+        let is_seo = |name: &str| SEO_COLUMNS.iter().any(|(seo, _)| *seo == name);
+        let mut known = self.by_name.iter();
+        known.any(|(name, at)| *at == column && !is_seo(name))
     }
 
     /// Returns whether a text in this column can have several lines.
@@ -337,11 +384,23 @@ pub(crate) struct Cells<'a> {
 }
 
 impl Cells<'_> {
+    pub(crate) fn has_text(&self, column: usize) -> bool {
+        !written(self.row.cells.get(column)).is_empty()
+    }
+
+    /// Notes that the import uses the column.
+    fn read(&self, column: usize) -> Option<&str> {
+        if self.has_text(column) {
+            self.header.was_read[column].store(true, Ordering::Relaxed);
+        }
+        self.row.cells.get(column)
+    }
+
     /// `None` if the file has no such column, or nobody filled it.
     pub(crate) fn get(&self, name: &str) -> Option<Cell> {
         let at = *self.header.by_name.get(name)?;
         self.header.is_used[at].then(|| Cell {
-            text: line(self.row.cells.get(at)),
+            text: line(self.read(at)),
             column: Arc::clone(&self.header.columns[at]),
         })
     }
@@ -365,7 +424,7 @@ impl Cells<'_> {
     /// A text that can have several lines.
     pub(crate) fn paragraphs(&self, name: &str) -> Option<Cell> {
         let at = *self.header.by_name.get(name)?;
-        let text = written(self.row.cells.get(at));
+        let text = written(self.read(at));
         self.header.is_used[at].then(|| Cell {
             text: clean::paragraphs(escaped(text).unwrap_or(text)),
             column: Arc::clone(&self.header.columns[at]),
@@ -387,7 +446,8 @@ impl Cells<'_> {
     pub(crate) fn numbers(&self) -> impl Iterator<Item = String> {
         let is_number = |name: &&String| NUMBERS.iter().any(|word| name.contains(word));
         let names = self.header.by_name.keys().filter(is_number);
-        names.filter_map(|name| Some(self.filled(name)?.text))
+        let texts = names.map(|name| line(self.row.cells.get(self.header.by_name[name])));
+        texts.filter(|text| !text.is_empty())
     }
 
     /// The filled cells of the columns that have the names of places.
@@ -397,7 +457,7 @@ impl Cells<'_> {
 
     fn filled_at(&self, columns: &[usize]) -> Vec<Cell> {
         let cell = |at: &usize| Cell {
-            text: line(self.row.cells.get(*at)),
+            text: line(self.read(*at)),
             column: Arc::clone(&self.header.columns[*at]),
         };
         let cells = columns.iter().map(cell);

@@ -116,6 +116,8 @@ pub(crate) struct Listing {
     pub(crate) title: Option<String>,
     /// HTML without active content.
     pub(crate) description: Option<String>,
+    pub(crate) seo_title: Change<String>,
+    pub(crate) seo_description: Change<String>,
     pub(crate) vendor: Change<String>,
     pub(crate) manufacturer: Option<String>,
     pub(crate) warnings: Option<String>,
@@ -225,6 +227,8 @@ impl Listing {
         listing.title = first(|row| &row.title).map(|title| values::plain(&title));
         listing.read_description(&about);
         listing.vendor = name(|row| &row.vendor);
+        listing.seo_title = change(&about, |row| &row.seo_title);
+        listing.seo_description = change(&about, |row| &row.seo_description);
         listing.manufacturer = first(|row| &row.manufacturer);
         listing.warnings = first(|row| &row.warnings);
         listing.category = name(|row| &row.category);

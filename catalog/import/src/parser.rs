@@ -198,7 +198,7 @@ impl Parser {
         for read in raw.rows() {
             let (row, damage) = read?;
             let header = &self.header;
-            let mut made = (self.source.rows)(&Cells { header, row: &row });
+            let mut made = self.source.read(&Cells { header, row: &row });
             for made in &mut made {
                 made.number = row.number;
                 made.damage.clone_from(&damage);

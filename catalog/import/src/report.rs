@@ -32,8 +32,8 @@ const MAX_EXAMPLES: usize = 20;
 /// Changes of one product that a preview describes.
 const MAX_CHANGES: usize = 10;
 
-/// Unknown columns in the list.
-const MAX_COLUMNS: usize = 20;
+/// Dropped columns in the list. Exports of Magento, or of WooCommerce with extensions, have a hundred.
+const MAX_COLUMNS: usize = 1_000;
 
 #[derive(Debug, Serialize)]
 pub(crate) struct Example {
@@ -108,7 +108,10 @@ pub(crate) struct Report {
     pub(crate) refused: Vec<RefusedRow>,
     /// Rows with mistakes. One row can have several.
     pub(crate) refused_total: u64,
+    /// The filled columns that the import drops.
     pub(crate) unknown_columns: Vec<String>,
+    /// New redirects from the old shop's URLs.
+    pub(crate) redirects: u64,
     /// Some products that a dry run would create or change.
     pub(crate) examples: Vec<Example>,
     /// A remark already says that images come from another shop.
@@ -366,7 +369,7 @@ impl Report {
         let remarks = remark.into_iter().chain(total).chain(nothing);
         self.remark(remarks.collect());
         let file = path.map(|path| path.display().to_string());
-        self.note_columns(file.as_deref(), products.unknown_columns());
+        self.note_columns(file.as_deref(), products.dropped_columns());
     }
 
     fn note_columns(&mut self, file: Option<&str>, unknown: &[String]) {
@@ -461,6 +464,12 @@ impl Report {
         let more = self.remarks_total.saturating_sub(self.remarks.len() as u64);
         if more > 0 {
             lines.push(format!("and {more} more remarks"));
+        }
+        if self.redirects > 0 {
+            lines.push(format!(
+                "{} URLs of the old shop get a redirect",
+                self.redirects
+            ));
         }
         let columns = self.unknown_columns.iter();
         lines.extend(columns.map(|column| format!("not used: column {column}")));

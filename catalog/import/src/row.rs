@@ -29,6 +29,17 @@ pub(crate) struct Damage {
     pub(crate) reason: Message,
 }
 
+/// A URL of the old shop that gets a redirect.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) enum OldUrl {
+    /// It leads to the product.
+    Product(String),
+    /// The same, with the product's handle appended.
+    BeforeHandle(String),
+    /// It leads to this path.
+    Page(String, String),
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct ImageCells {
     pub(crate) src: Cell,
@@ -63,6 +74,9 @@ pub(crate) struct Row {
     pub(crate) title: Option<Cell>,
     /// HTML
     pub(crate) description: Option<Cell>,
+    pub(crate) seo_title: Option<Cell>,
+    pub(crate) seo_description: Option<Cell>,
+    pub(crate) old_urls: Vec<OldUrl>,
     pub(crate) vendor: Option<Cell>,
     /// Name and addresses.
     pub(crate) manufacturer: Option<Cell>,

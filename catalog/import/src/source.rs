@@ -4,7 +4,9 @@
 mod etsy;
 mod google;
 mod magento;
+mod old_urls;
 mod prestashop;
+mod seo;
 mod shopify;
 mod shopify_stock;
 mod square;
@@ -22,7 +24,7 @@ use texts::{
 
 use crate::{
     header::{Cells, Dictionary, plain},
-    row::Row,
+    row::{OldUrl, Row},
 };
 
 /// The key of a row that belongs to the product above it.
@@ -39,11 +41,26 @@ pub(crate) struct Source {
     /// Names of the product to which the row belongs. Rows that share one are about the same
     /// product.
     pub(crate) keys: fn(&Cells<'_>) -> Vec<String>,
-    pub(crate) rows: fn(&Cells<'_>) -> Vec<Row>,
+    rows: fn(&Cells<'_>) -> Vec<Row>,
+    /// The URLs that the old shop has for a row, beside those that a column names.
+    old_urls: fn(&Cells<'_>, &Row) -> Vec<OldUrl>,
     /// Combines the rows of one product, if the source spreads a variant over several.
     pub(crate) join: fn(Vec<Row>) -> Vec<Row>,
     /// What the merchant should know about all files of the source.
     pub(crate) remark: Option<&'static str>,
+}
+
+impl Source {
+    /// What a row of the file says.
+    pub(crate) fn read(&self, cells: &Cells<'_>) -> Vec<Row> {
+        let mut rows = (self.rows)(cells);
+        if let Some(row) = rows.first_mut().filter(|row| !row.is_count) {
+            seo::read(cells, row);
+            row.old_urls = (self.old_urls)(cells, row);
+            old_urls::read_columns(cells, row);
+        }
+        rows
+    }
 }
 
 /// The more particular a source is, the earlier it stands.
@@ -269,7 +286,6 @@ mod tests {
             let products = Products::open(Cursor::new(file), Currency::EUR, TODAY, &HashMap::new());
             let products = products.unwrap();
             assert_eq!(products.source().text, name);
-            assert_eq!(products.unknown_columns(), [""; 0], "{name}");
         }
     }
 
@@ -478,7 +494,7 @@ mod tests {
         let columns = assigned(["Ware=title", "Kolli=price"].into_iter()).unwrap();
         let file = Cursor::new("Kolli,Ware,Notiz\n19.95,Mug,x\n");
         let mut products = Products::open(file, Currency::EUR, TODAY, &columns).unwrap();
-        assert_eq!(products.unknown_columns(), ["Notiz"]);
+        assert_eq!(products.dropped_columns(), ["Notiz"]);
         let listing = products.next().unwrap().unwrap();
         assert_eq!(listing.title.as_deref(), Some("Mug"));
         assert!(assigned(["Ware=colour of the sky"].into_iter()).is_err());

@@ -26,7 +26,7 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
 
-use crate::{command::IMPORT, file::Products, job::PAUSE, source::assigned};
+use crate::{command::IMPORT, file::Products, job::PAUSE, redirect_file, source::assigned};
 
 /// A request waits this long for the result. Most files need less.
 const RESULT_TIMEOUT: Duration = Duration::from_secs(8);
@@ -117,9 +117,10 @@ struct Confirmation {
     uncount: bool,
 }
 
-/// Product imports in the admin API.
+/// The imports of products and redirects in the admin API.
 pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default()
+        .routes(routes!(redirect_file::import_redirects))
         .routes(routes!(show_import, upload))
         .routes(routes!(imported_stock))
         .routes(routes!(imported_locations))

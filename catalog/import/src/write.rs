@@ -28,6 +28,7 @@ use crate::{
     listing::{Listing, Refused, Remark},
     memo::Memo,
     merge::{Lost, Shop, merge},
+    old_urls::OldUrls,
     owners::{Conflict, Owners},
     report::Report,
     row::Row,
@@ -71,6 +72,7 @@ pub(crate) struct Writer {
     /// Products with a SKU that another product sells. That product may give it up later in the same
     /// import.
     conflicting: Vec<(PathBuf, Listing)>,
+    old_urls: OldUrls,
     behind: WriteBehind,
     owners: Owners,
     /// Handles of all products in the files.
@@ -290,6 +292,7 @@ impl Writer {
             waiting_bytes: 0,
             taken: 0,
             conflicting: Vec::new(),
+            old_urls: OldUrls::default(),
             behind: WriteBehind::default(),
             owners: Owners::default(),
             handles: HashSet::new(),
@@ -473,6 +476,10 @@ impl Writer {
                 _ => {}
             }
             report.count(before, &outcome.record, is_changed);
+            // The old URLs of a seller are those of another site.
+            for (_, listing) in product.listings.iter().filter(|_| self.owner.is_none()) {
+                self.old_urls.add(listing, &outcome.record.handle);
+            }
             report.remark(outcome.remarks);
             report.lose(outcome.lost);
             report.kept_counted += outcome.kept_counted;
@@ -483,6 +490,7 @@ impl Writer {
         for (_, later) in unchanged {
             self.skip(*later, report, stock)?;
         }
+        report.redirects += self.old_urls.save(&self.pool, self.dry_run).await?;
         if self.dry_run {
             return Ok(());
         }

@@ -51,6 +51,8 @@ impl Merger<'_> {
         let listing = self.listing;
         set_text(&mut record.title, listing.title.as_ref());
         set_text(&mut record.description, listing.description.as_ref());
+        set_optional(&mut record.seo_title, &listing.seo_title);
+        set_optional(&mut record.seo_description, &listing.seo_description);
         set_optional(&mut record.vendor, &listing.vendor);
         set_text_if_listed(&mut record.manufacturer, listing.manufacturer.as_ref());
         set_text_if_listed(&mut record.warnings, listing.warnings.as_ref());

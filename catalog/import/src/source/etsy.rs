@@ -51,15 +51,13 @@ const COLUMNS: [(&str, &str); 13] = [
     ("listing id", ""),
 ];
 
-const IGNORED: [&str; 0] = [];
-
 /// A listing has at most two kinds of variations.
 const KINDS: [usize; 2] = [1, 2];
 
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_etsy(),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        dictionary: Dictionary::new(&COLUMNS),
         marks: &[
             &["title"],
             &["price"],
@@ -74,6 +72,7 @@ pub(super) fn source() -> Source {
         // Each row is a listing, and two of them can have the same title.
         keys: |cells| vec![cells.row.number.to_string()],
         rows,
+        old_urls: |_, _| Vec::new(),
         join: |rows| rows,
         remark: Some(
             "Etsy's file has one price and one quantity for all variations of a listing. Check the prices, and count the stock of each variation",

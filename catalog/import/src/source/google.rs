@@ -40,26 +40,12 @@ const COLUMNS: [(&str, &str); 23] = [
     ("shipping weight", ""),
 ];
 
-const IGNORED: [&str; 11] = [
-    "shipping",
-    "tax",
-    "gender",
-    "age group",
-    "adult",
-    "identifier exists",
-    "custom label*",
-    "mobile link",
-    "size system",
-    "size type",
-    "quantity",
-];
-
 const OPTIONS: [&str; 4] = ["color", "size", "material", "pattern"];
 
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_google(),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        dictionary: Dictionary::new(&COLUMNS),
         marks: &[
             &["id"],
             &["title"],
@@ -72,6 +58,7 @@ pub(super) fn source() -> Source {
             group.into_iter().map(|group| group.text).collect()
         },
         rows,
+        old_urls: super::old_urls::of_google,
         join,
         remark: None,
     }

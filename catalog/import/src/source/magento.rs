@@ -43,47 +43,7 @@ const COLUMNS: [(&str, &str); 28] = [
     ("manufacturer", ""),
 ];
 
-/// Settings of Magento, of which an export has about 60.
-const IGNORED: [&str; 38] = [
-    "attribute set code",
-    "product websites",
-    "meta*",
-    "small image*",
-    "thumbnail image*",
-    "swatch image*",
-    "base image label",
-    "created at",
-    "updated at",
-    "new from date",
-    "new to date",
-    "display product options in",
-    "map*",
-    "msrp*",
-    "gift message available",
-    "custom*",
-    "page layout",
-    "product options container",
-    "country of manufacture",
-    "out of stock qty",
-    "use config*",
-    "is qty decimal",
-    "allow backorders",
-    "min cart qty",
-    "max cart qty",
-    "notify on stock below",
-    "manage stock",
-    "qty increments",
-    "enable qty increments",
-    "is decimal divided",
-    "website id",
-    "related*",
-    "crosssell*",
-    "upsell*",
-    "additional image labels",
-    "hide from product page",
-    "bundle*",
-    "associated skus",
-];
+const REMARK: &str = "Magento's file names pictures without their address, so add them later. Weights are read as kilograms";
 
 const FIRST_COLUMNS: [(&str, &str); 26] = [
     ("special price from date", "special from date"),
@@ -114,46 +74,10 @@ const FIRST_COLUMNS: [(&str, &str); 26] = [
     ("super attribute option", ""),
 ];
 
-const FIRST_IGNORED: [&str; 31] = [
-    "attribute set",
-    "root category",
-    "product websites",
-    "visibility",
-    "created at",
-    "updated at",
-    "custom*",
-    "enable googlecheckout",
-    "gallery",
-    "gift message available",
-    "has options",
-    "required options",
-    "image label",
-    "media*",
-    "meta*",
-    "minimal price",
-    "msrp*",
-    "news*",
-    "options container",
-    "page layout",
-    "small image*",
-    "thumbnail*",
-    "url path",
-    "min qty",
-    "use config*",
-    "is*",
-    "links*",
-    "associated*",
-    "tier price*",
-    "group price*",
-    "super attribute price corr",
-];
-
-const REMARK: &str = "Magento's file names pictures without their address, so add them later. Weights are read as kilograms";
-
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_product_export("Magento"),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        dictionary: Dictionary::new(&COLUMNS).with_fallback("short description", "description"),
         marks: &[
             &["sku"],
             &["product type"],
@@ -169,6 +93,7 @@ pub(super) fn source() -> Source {
         ],
         keys,
         rows,
+        old_urls: super::old_urls::of_magento,
         join,
         remark: Some(REMARK),
     }
@@ -177,7 +102,8 @@ pub(super) fn source() -> Source {
 pub(super) fn first_source() -> Source {
     Source {
         name: messages::source_product_export("Magento 1"),
-        dictionary: Dictionary::new(&FIRST_COLUMNS, &FIRST_IGNORED),
+        dictionary: Dictionary::new(&FIRST_COLUMNS)
+            .with_fallback("short description", "description"),
         marks: &[
             &["sku"],
             &["type"],
@@ -186,6 +112,7 @@ pub(super) fn first_source() -> Source {
         ],
         keys: first_keys,
         rows: first_rows,
+        old_urls: super::old_urls::of_magento,
         join,
         remark: Some(REMARK),
     }

@@ -70,13 +70,10 @@ const COLUMNS: [(&str, &str); 21] = [
     ("image urls x y z", "image urls|image url|image|images"),
 ];
 
-/// The other columns are settings of PrestaShop.
-const IGNORED: [&str; 1] = ["*"];
-
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_prestashop(),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        dictionary: Dictionary::new(&COLUMNS).with_fallback("summary", "description"),
         marks: &[
             &["product id"],
             &["name"],
@@ -87,6 +84,7 @@ pub(super) fn source() -> Source {
             id.into_iter().map(|id| id.text).collect()
         },
         rows,
+        old_urls: super::old_urls::of_prestashop,
         join: |rows| rows,
         remark: Some(
             "PrestaShop's file can have prices without tax and future discounts. Check the prices. Combinations such as sizes are in another file",

@@ -141,22 +141,8 @@ const COLUMNS: [(&str, &str); 48] = [
     ),
 ];
 
-/// The report does not mention these columns.
-const IGNORED: [&str; 10] = [
-    "variant fulfillment service",
-    "fulfillment service",
-    "seo title",
-    "seo description",
-    "cost per item",
-    "unit price base measure",
-    "unit price base measure unit",
-    "option 1 linked to",
-    "option 2 linked to",
-    "google shopping*",
-];
-
 /// Columns to which a merchant can assign those of an unknown file.
-pub(crate) const ASSIGNABLE: [&str; 22] = [
+pub(crate) const ASSIGNABLE: [&str; 25] = [
     "title",
     "handle",
     "sku",
@@ -179,12 +165,15 @@ pub(crate) const ASSIGNABLE: [&str; 22] = [
     "tax code",
     "image",
     "status",
+    "seo title",
+    "seo description",
+    "old url",
 ];
 
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_shopify(),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        dictionary: Dictionary::new(&COLUMNS).with_fallback("type", "category"),
         marks: &[
             &["handle", "title", "sku"],
             &[
@@ -207,6 +196,7 @@ pub(super) fn source() -> Source {
         ],
         keys,
         rows,
+        old_urls: super::old_urls::of_table,
         join: |rows| rows,
         remark: None,
     }
@@ -264,11 +254,12 @@ fn weight(cells: &Cells<'_>) -> Option<Cell> {
     let Some(weight) = cells.get("weight") else {
         return woocommerce::weight(cells, "weight", &["kg", "lb", "oz"]);
     };
+    let unit = cells.filled("weight unit");
     let column = super::plain(&weight.column);
     if column.ends_with("grams") || column.ends_with(" g") {
         return Some(weight.in_unit("g"));
     }
-    Some(match cells.filled("weight unit") {
+    Some(match unit {
         Some(unit) => weight.in_unit(&unit.text),
         None => weight,
     })

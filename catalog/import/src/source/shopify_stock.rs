@@ -47,7 +47,7 @@ const IGNORED: [&str; 8] = [
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_shopify_inventory(),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED).with_places(),
+        dictionary: Dictionary::new(&COLUMNS).with_places(&IGNORED),
         marks: &[
             &["handle", "sku"],
             &["hs code", "coo", "location", "on hand new"],
@@ -58,6 +58,7 @@ pub(super) fn source() -> Source {
             name.into_iter().map(|name| name.text).collect()
         },
         rows,
+        old_urls: |_, _| Vec::new(),
         join,
         remark: Some(
             "This file only counts stock. After the import, you can set the stock of its locations",

@@ -37,40 +37,17 @@ const COLUMNS: [(&str, &str); 24] = [
     ("current quantity*", ""),
 ];
 
-const IGNORED: [&str; 21] = [
-    "enabled*",
-    "new quantity*",
-    "stock alert*",
-    "price*",
-    "modifier set*",
-    "tax*",
-    "seo title",
-    "seo description",
-    "social media*",
-    "shipping enabled",
-    "self serve ordering enabled",
-    "delivery enabled",
-    "pickup enabled",
-    "sellable",
-    "contains alcohol",
-    "stockable",
-    "skip detail screen in pos",
-    "auto add item to check",
-    "default*",
-    "unit and precision",
-    "additional categories",
-];
-
 /// What Square calls the only variation of an item.
 const ONLY: &str = "Regular";
 
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_square(),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        dictionary: Dictionary::new(&COLUMNS),
         marks: &[&["item name"], &["variation name"], &["price"]],
         keys,
         rows,
+        old_urls: super::old_urls::of_square,
         join,
         remark: None,
     }

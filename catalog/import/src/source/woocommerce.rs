@@ -122,13 +122,10 @@ const COLUMNS: [(&str, &str); 29] = [
 /// Attributes of the variations of one product. The shop refuses a product long before it has so many.
 const MAX_ATTRIBUTES: usize = 20;
 
-/// The other columns are settings of WooCommerce and its extensions, in the language of the shop.
-const IGNORED: [&str; 1] = ["*"];
-
 pub(super) fn source() -> Source {
     Source {
         name: messages::source_product_export("WooCommerce"),
-        dictionary: Dictionary::new(&COLUMNS, &IGNORED),
+        dictionary: Dictionary::new(&COLUMNS).with_fallback("short description", "description"),
         marks: &[
             &["type", "id"],
             &["name"],
@@ -137,6 +134,7 @@ pub(super) fn source() -> Source {
         ],
         keys,
         rows,
+        old_urls: super::old_urls::of_woocommerce,
         join,
         remark: None,
     }
