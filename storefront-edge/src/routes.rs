@@ -168,11 +168,6 @@ impl Handler for Front {
             return response.map(ResponseBody::Streamed);
         }
         let (mut request, visit) = pages::enter(&self.shop.pages.site, request);
-        let moved =
-            pages::from_shopify_locale(&self.shop.pages.site, request.method(), request.uri());
-        if let Some(response) = moved {
-            return response.map(ResponseBody::Streamed);
-        }
         request.extensions_mut().insert(peer);
         let opened =
             PageKind::at(request.uri().path()).filter(|_| *request.method() == Method::GET);
@@ -235,7 +230,7 @@ fn router(shop: Shop, admission: AdmissionControl, prefetched: PrefetchStore) ->
             with_session,
         ));
     let health = get(region_health::respond).with_state(shop.services.clone());
-    let routes = pages::public()
+    let routes = pages::with_redirects(pages::public(), &shop)
         .merge(api::public())
         .merge(agents::routes())
         .merge(personal)

@@ -10,6 +10,7 @@ pub(crate) mod goods;
 pub(crate) mod page_cache;
 mod render;
 mod sections;
+mod shipping_promise;
 pub(crate) mod site_files;
 mod source;
 pub(crate) mod stock_stream;

@@ -92,15 +92,20 @@ pub(crate) fn not_found(shop: &Shop) -> Response {
 
 /// Leads to another page after a form.
 pub(crate) fn see_other(path: &str) -> Response {
-    // A header takes only ASCII, and a handle can have any letter.
-    let url = utf8_percent_encode(&local(path), CONTROLS).to_string();
-    guarded(Redirect::to(&url).into_response())
+    redirect(StatusCode::SEE_OTHER, &local(path))
 }
 
 /// Leads from a former URL to the current one, also for search engines.
 pub(crate) fn moved(path: &str) -> Response {
-    let mut response = see_other(path);
-    *response.status_mut() = StatusCode::MOVED_PERMANENTLY;
+    redirect(StatusCode::MOVED_PERMANENTLY, &local(path))
+}
+
+/// `url` has its language already.
+pub(crate) fn redirect(status: StatusCode, url: &str) -> Response {
+    // A header takes only ASCII, and a handle can have any letter.
+    let url = utf8_percent_encode(url, CONTROLS).to_string();
+    let mut response = guarded(Redirect::to(&url).into_response());
+    *response.status_mut() = status;
     response
 }
 

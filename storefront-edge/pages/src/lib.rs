@@ -13,6 +13,7 @@ mod cost;
 mod forms;
 mod html;
 mod page_calls;
+mod redirects;
 mod security;
 mod shopify_links;
 mod shown;
@@ -33,7 +34,9 @@ pub use catalog::{
 };
 pub use html::{prefers_page, problem_as_page};
 pub use page_calls::of as calls_of_page;
+pub use redirects::with_redirects;
 pub use security::secure_cookies;
+#[expect(deprecated, reason = "released programs import it from here")]
 pub use shopify_links::from_shopify_locale;
 pub use site::{Site, enter, follow as follow_profile};
 pub use theme::loader::Theme;
@@ -66,7 +69,6 @@ pub fn public() -> Router<Shop> {
     Router::new()
         .merge(catalog::public())
         .merge(buying::public())
-        .merge(shopify_links::public())
         .merge(theme::public())
 }
 

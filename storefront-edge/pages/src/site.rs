@@ -164,6 +164,11 @@ impl Site {
         }
     }
 
+    /// Returns whether URLs can begin with this language.
+    pub(crate) fn has_language(&self, language: Language) -> bool {
+        self.theme.has(language)
+    }
+
     pub(crate) fn first_language(&self) -> Language {
         self.languages()
             .first()

@@ -1,6 +1,7 @@
 //! An edge with a scripted catalog of one product.
 
 use std::{
+    collections::HashMap,
     ops::Deref,
     sync::{
         Arc, Mutex,
@@ -11,7 +12,7 @@ use std::{
 use axum::{
     Json, Router,
     body::Body,
-    extract::{Path, State},
+    extract::{Path, Query, State},
     http::{HeaderName, StatusCode, header},
     response::{IntoResponse, Response},
     routing::{get, post},
@@ -37,6 +38,8 @@ pub(crate) struct Catalog {
     pub(crate) title: Arc<Mutex<String>>,
     pub(crate) profile: Arc<Mutex<Value>>,
     pub(crate) brand_images: Arc<Mutex<Value>>,
+    /// Targets by their paths.
+    pub(crate) redirects: Arc<Mutex<HashMap<&'static str, &'static str>>>,
     /// How the shop gets the lamps.
     pub(crate) supply: Arc<Mutex<&'static str>>,
     changes: tokio::sync::broadcast::Sender<String>,
@@ -111,6 +114,27 @@ async fn profile(State(catalog): State<Catalog>) -> Response {
     (headers, Json(catalog.profile.lock().unwrap().clone())).into_response()
 }
 
+/// Only a purge ends the life of a response.
+async fn redirect(
+    State(catalog): State<Catalog>,
+    Query(query): Query<HashMap<String, String>>,
+) -> Response {
+    let from = query["url"].split('?').next().unwrap();
+    let headers = [
+        (header::CACHE_CONTROL, "public, s-maxage=3600"),
+        (HeaderName::from_static("surrogate-key"), "listing"),
+    ];
+    let to = catalog.redirects.lock().unwrap().get(from).copied();
+    match to {
+        Some(to) => (
+            headers,
+            Json(json!({"id": PRODUCT_ID, "from": from, "to": to})),
+        )
+            .into_response(),
+        None => (StatusCode::NOT_FOUND, headers).into_response(),
+    }
+}
+
 async fn sitemap() -> Response {
     (
         [(header::CACHE_CONTROL, "public, s-maxage=60")],
@@ -162,6 +186,7 @@ impl Shop {
             title: Arc::new(Mutex::new("Lamp".to_owned())),
             profile: Arc::new(Mutex::new(json!({"name": "Common Goods"}))),
             brand_images: Arc::new(Mutex::new(json!({}))),
+            redirects: Arc::default(),
             supply: Arc::new(Mutex::new("counted")),
             changes: tokio::sync::broadcast::Sender::new(16),
         };
@@ -171,6 +196,7 @@ impl Shop {
             .route("/v1/products/{name}/review", get(own_review))
             .route("/v1/shop", get(profile))
             .route("/internal/v1/brand", get(brand))
+            .route("/internal/v1/redirect", get(redirect))
             .route("/v1/changes", get(changes))
             .route("/v1/categories", get(categories))
             .route("/internal/v1/sitemaps/{number}", get(sitemap))

@@ -172,6 +172,8 @@ delivery-days =
 delivery-is-free = Kostenloser Versand ({ $country })
 delivery-costs = Der Versand kostet { $price } ({ $country })
 delivery-free-from = Der Versand kostet { $price }, und nichts ab { $from } ({ $country })
+delivery-up-to = Der Versand kostet höchstens { $price } ({ $country })
+delivery-up-to-free-from = Der Versand kostet höchstens { $price }, und nichts ab { $from } ({ $country })
 price-with-tax = Inkl. MwSt.,
 price-without-tax = Zzgl. Steuer,
 price-delivery = zzgl. Versandkosten
@@ -315,6 +317,7 @@ code-more-units =
     }
 code-more-goods = Legen Sie noch Produkte für { $price } dazu, dann gilt dieser Code.
 code-other-goods = Dieser Code gilt nicht für die Produkte in Ihrem Warenkorb.
+code-other-shipping = Dieser Code senkt den Preis dieser Versandart nicht.
 code-not-combined = Sie haben schon einen besseren Rabatt, und dieser Code lässt sich nicht mit ihm verbinden.
 code-adds-nothing = Ihre anderen Rabatte sparen bei diesen Produkten schon mindestens so viel.
 code-refused = Dieser Code senkt den Preis Ihres Warenkorbs nicht.

@@ -174,6 +174,8 @@ delivery-days =
 delivery-is-free = Free shipping ({ $country })
 delivery-costs = Shipping costs { $price } ({ $country })
 delivery-free-from = Shipping costs { $price }, and is free from { $from } ({ $country })
+delivery-up-to = Shipping costs up to { $price } ({ $country })
+delivery-up-to-free-from = Shipping costs up to { $price }, and is free from { $from } ({ $country })
 price-with-tax = Including VAT,
 price-without-tax = Plus tax,
 price-delivery = shipping calculated at checkout
@@ -320,6 +322,7 @@ code-more-units =
     }
 code-more-goods = Spend { $price } more to use this code.
 code-other-goods = This code does not apply to the products in your cart.
+code-other-shipping = This code does not lower the price of this shipping method.
 code-not-combined = You already have a better discount, and this code cannot be combined with it.
 code-adds-nothing = Your other discounts already save at least as much on these products.
 code-refused = This code does not lower the price of your cart.

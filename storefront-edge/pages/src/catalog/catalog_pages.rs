@@ -14,7 +14,7 @@ use axum::{
 use bytes::Bytes;
 use catalog_api::{Category, ListItem, Product, ProductPage, Related, paths};
 use futures_util::future::try_join_all;
-use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, Uri, header};
+use http::{HeaderMap, HeaderName, HeaderValue, StatusCode, Uri, header};
 use http_cache::Lookup;
 use serde::de::DeserializeOwned;
 use storefront_edge_traffic::upstream::Answer;
@@ -26,6 +26,7 @@ use super::{
     fragments::{Fragment, Fragments},
     page_cache::{Page, PageCache, Rendered},
     render::{self, Aisle, Content, Extras, RenderError},
+    shipping_promise,
     source::Source,
 };
 use crate::{
@@ -90,7 +91,7 @@ pub(crate) async fn page(
                 return html::moved(&address);
             }
             if let View::Product(_) = asked.view {
-                fetch_delivery(&mut fragments, &shop, &context, &answer);
+                shipping_promise::fetch(&mut fragments, &shop, &context, &answer);
             }
             let mut extras = fragments.wait().await;
             if product.is_some() {
@@ -388,39 +389,6 @@ async fn aisles(shop: Shop, context: CallContext) -> Result<Option<Vec<Aisle>>, 
     try_join_all(categories.top.iter().map(aisle))
         .await
         .map(Some)
-}
-
-/// Starts to ask for the price of delivery, in the currency of the product.
-fn fetch_delivery(fragments: &mut Fragments, shop: &Shop, context: &CallContext, product: &Answer) {
-    let Ok(product) = serde_json::from_slice::<Product>(&product.body) else {
-        return;
-    };
-    let Some(variant) = product.variants.first() else {
-        return;
-    };
-    let currency = variant.price.currency();
-    let seller = product
-        .owner
-        .as_ref()
-        .map(|owner| format!("&seller={owner}"));
-    let seller = seller.unwrap_or_default();
-    let path = format!(
-        "{}?currency={currency}{seller}",
-        orders_api::paths::DELIVERY
-    );
-    let shop = shop.clone();
-    let context = context.clone();
-    let delivery = async move {
-        let headers = HeaderMap::new();
-        let target = (Method::GET, path.as_str());
-        parse(
-            shop.ask_orders(&context, target, &headers, Bytes::new())
-                .await?,
-        )
-    };
-    fragments.fetch(Fragment::Delivery, delivery, |extras, delivery| {
-        extras.delivery = Some(delivery);
-    });
 }
 
 impl PageCache {

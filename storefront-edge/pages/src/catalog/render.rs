@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, time::Instant};
 
 use catalog_api::{
-    Category, Image, ListItem, OptionFacet, Product, ProductPage, Related, ReviewPage, Seller,
-    ShopProfile, ValueFacet, VariantStock,
+    Category, Image, ListItem, OptionFacet, PageDetails, Product, ProductPage, Related, ReviewPage,
+    Seller, ShopProfile, ValueFacet, VariantStock,
 };
 use minijinja::{Value as Values, context, value::Serde};
 use orders_api::Delivery;
@@ -42,6 +42,8 @@ pub(crate) struct Extras {
     pub(super) related: Related,
     pub(super) reviews: Option<ReviewPage>,
     pub(super) delivery: Option<Delivery>,
+    /// Some variants ship for less than `delivery` says.
+    pub(super) delivery_varies: bool,
     /// The product of a page with reviews.
     pub(super) product: Option<Product>,
     pub(super) aisles: Vec<Aisle>,
@@ -114,7 +116,9 @@ pub(super) fn render(
                 addresses,
             )?;
             handles = product.handles;
+            let details: PageDetails = serde_json::from_slice(source)?;
             let extras = context! {
+                seo_title => details.seo_title, seo_description => details.seo_description, delivery_varies => extras.delivery_varies,
                 related => Serde(&extras.related), reviews => Serde(&extras.reviews), delivery => Serde(&extras.delivery)
             };
             ("product.html", context! { ..extras, ..content })

@@ -1,0 +1,138 @@
+//! Leads from a URL without a page to the target of its redirect, or else to the page for that URL of
+//! a Shopify store.
+
+use axum::{
+    Router,
+    extract::{Request, State},
+    middleware::{Next, from_fn_with_state},
+    response::Response,
+    routing::any,
+};
+use catalog_api::{MAX_REDIRECT_HOPS, Redirect, paths};
+use http::{HeaderMap, Method, StatusCode};
+use storefront_service::{Context, ProblemResponse};
+use storefront_types::{CallContext, Problem, ProblemType};
+
+use crate::{Shop, html, shopify_links, site::Visit, view};
+
+/// A longer URL is looked up without its query, and a longer path not at all.
+const MAX_URL_BYTES: usize = 4 * 1024;
+
+/// Programs get no redirects.
+const APIS: [&str; 2] = ["/v1/", "/internal/"];
+
+/// Looks for a redirect wherever these routes, or none, answer `404`.
+pub fn with_redirects(routes: Router<Shop>, shop: &Shop) -> Router<Shop> {
+    let unknown = || async { ProblemResponse::from(ProblemType::NotFound) };
+    routes
+        .route("/{*path}", any(unknown))
+        .route_layer(from_fn_with_state(shop.clone(), redirect))
+}
+
+async fn redirect(
+    State(shop): State<Shop>,
+    Context(context): Context,
+    request: Request,
+    next: Next,
+) -> Response {
+    let is_page = matches!(*request.method(), Method::GET | Method::HEAD)
+        && !APIS.iter().any(|api| request.uri().path().starts_with(api));
+    let response = next.run(request).await;
+    if !is_page || response.status() != StatusCode::NOT_FOUND {
+        return response;
+    }
+    let url = Visit::current(&shop.pages.site).target;
+    match Box::pin(target(&shop, &context, &url)).await {
+        Ok(Some(target)) => html::redirect(StatusCode::MOVED_PERMANENTLY, &target),
+        Ok(None) => response,
+        Err(problem) => html::problem(&shop, &problem),
+    }
+}
+
+/// One redirect.
+struct Hop {
+    /// With its language.
+    to: String,
+    /// The old URL in the redirect table. `None` for a URL of Shopify.
+    source: Option<String>,
+}
+
+/// The catalog refuses loops within its table, but a loop can also pass through a language or a URL of
+/// Shopify. Each has a redirect of the table, which then does not apply.
+async fn target(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<String>, Problem> {
+    let Some(first) = hop(shop, context, url).await? else {
+        return Ok(None);
+    };
+    let Some(own) = first.source else {
+        return Ok(Some(first.to));
+    };
+    let mut url = first.to.clone();
+    let mut others = Vec::new();
+    for _ in 0..MAX_REDIRECT_HOPS {
+        let page = url.split('#').next().unwrap_or_default();
+        let Some(next) = hop(shop, context, page).await? else {
+            return Ok(Some(first.to));
+        };
+        match next.source {
+            Some(source) if source == own => break,
+            // That loop ends at its own redirect, or at a page that exists.
+            Some(source) if others.contains(&source) => return Ok(Some(first.to)),
+            source => others.extend(source),
+        }
+        url = next.to;
+    }
+    Ok(None)
+}
+
+/// Where a URL would lead if it had no page. A redirect without a language applies in all of them.
+async fn hop(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<Hop>, Problem> {
+    let site = &shop.pages.site;
+    let (base, rest) = match view::split(url) {
+        (Some(language), rest) if site.has_language(language) => (site.base(language), rest),
+        _ => (String::new(), url),
+    };
+    let mut found = look_up(shop, context, url).await;
+    if found.is_none() && rest != url {
+        found = look_up(shop, context, rest).await.map(|mut redirect| {
+            if view::split(&redirect.to).0.is_none() {
+                redirect.to.insert_str(0, &base);
+            }
+            redirect
+        });
+    }
+    if let Some(redirect) = found {
+        return Ok(Some(Hop {
+            to: with_query(&redirect, url),
+            source: Some(redirect.from),
+        }));
+    }
+    let to = match shopify_links::target(shop, context, rest).await? {
+        Some(path) => Some(format!("{base}{path}")),
+        None => shopify_links::without_locale(site, rest),
+    };
+    Ok(to.map(|to| Hop { to, source: None }))
+}
+
+/// The catalog answers from its search index. While it is unavailable, only cached redirects apply.
+async fn look_up(shop: &Shop, context: &CallContext, url: &str) -> Option<Redirect> {
+    let path = url.split('?').next()?;
+    let url = [url, path]
+        .into_iter()
+        .find(|url| url.len() <= MAX_URL_BYTES)?;
+    let lookup = format!("{}?url={}", paths::REDIRECT, view::encode(url));
+    let headers = HeaderMap::new();
+    let answer = shop.catalog.fetch(context, &lookup, &headers).await.ok()?;
+    serde_json::from_slice(&answer.body).ok()
+}
+
+/// Passes on a query, such as that of a campaign, unless the redirect is for that query.
+fn with_query(redirect: &Redirect, url: &str) -> String {
+    let to = &redirect.to;
+    let query = url.split_once('?').map_or("", |(_, query)| query);
+    if query.is_empty() || redirect.from.contains('?') {
+        return to.clone();
+    }
+    let (page, fragment) = to.split_at(to.find('#').unwrap_or(to.len()));
+    let separator = if page.contains('?') { '&' } else { '?' };
+    format!("{page}{separator}{query}{fragment}")
+}
