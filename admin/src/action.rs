@@ -1,6 +1,7 @@
 //! Handles form submissions: each form becomes one request to one admin API.
 
 mod imported_stock;
+mod redirects;
 mod result;
 mod shopify;
 mod tracking;
@@ -216,6 +217,9 @@ async fn execute(
         let (uploaded, back) = if let Some(kind) = Kind::of(path) {
             let report = sender.preview_export(kind, request).await;
             (report, Some(SHOPIFY.to_owned()))
+        } else if path == redirects::PATH {
+            let report = sender.import_redirects(request).await;
+            (report, Some(crate::pages::routes::REDIRECTS.to_owned()))
         } else {
             let next = sender.upload(path, request).await.map(Next::Link);
             (next, (path == PRODUCT_FILE).then(|| format!("/{path}")))

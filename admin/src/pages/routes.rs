@@ -59,6 +59,8 @@ pub(crate) const GUESTS: &str = "/customers/guests";
 /// The forms for Shopify's exports of customers and orders.
 pub(crate) const SHOPIFY: &str = "/customers/import";
 
+pub(crate) const REDIRECTS: &str = "/settings/redirects";
+
 /// Pages that say what discounts do, and that edit one.
 pub(crate) const DISCOUNTS: &str = "/discounts";
 pub(crate) const NEW_DISCOUNT: &str = "/discounts/new";
@@ -241,6 +243,7 @@ pub(crate) const ALL: &[Page] = &[
         ],
     ),
     page("/categories", "categories.html", Some("categories"), &[]),
+    page(REDIRECTS, "redirects.html", Some("redirects?{query}"), &[]),
     page(
         STOCK,
         "stocks.html",

@@ -29,6 +29,7 @@ mod reports;
 #[path = "../../src/pages/routes.rs"]
 #[allow(dead_code, reason = "the tests only need the paths")]
 mod routes;
+mod search_engines;
 mod sellers;
 mod setup;
 mod shop;

@@ -183,7 +183,8 @@ storefront_types::declare_messages! {
     not_a_redirect_file() =
         "the file needs the columns Redirect from and Redirect to, as in Shopify's export of URL redirects";
     too_many_redirect_rows(max) = "a file has at most {max} redirects; split it";
-    old_url_skipped(url) = "{url:?} is no URL of a product page, so it gets no redirect";
+    old_url_skipped(url) = "{url:?} has no path of its own, so it gets no redirect";
+    old_url_repeated(url) = "another product has the old URL {url:?}, which leads to that one";
     seo_text_too_long(column, max) = "{column} has more than {max} characters, so it is left out";
     seo_text_is_template(column) =
         "{column} has placeholders that only the old shop can fill, so it is left out";

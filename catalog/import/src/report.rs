@@ -110,7 +110,7 @@ pub(crate) struct Report {
     pub(crate) refused_total: u64,
     /// The filled columns that the import drops.
     pub(crate) unknown_columns: Vec<String>,
-    /// New redirects from the old shop's URLs.
+    /// New and changed redirects from the old shop's URLs.
     pub(crate) redirects: u64,
     /// Some products that a dry run would create or change.
     pub(crate) examples: Vec<Example>,

@@ -32,10 +32,12 @@ pub(crate) struct Damage {
 /// A URL of the old shop that gets a redirect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum OldUrl {
-    /// It leads to the product.
-    Product(String),
-    /// The same, with the product's handle appended.
-    BeforeHandle(String),
+    /// A column has this URL of the product. It replaces a redirect that exists.
+    Stated(String),
+    /// The old shop gives the product this URL by default.
+    Derived(String),
+    /// The same, but further products with this URL get `-2`, `-3` and so on.
+    Numbered(String),
     /// It leads to this path.
     Page(String, String),
 }

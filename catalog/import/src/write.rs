@@ -464,6 +464,11 @@ impl Writer {
             for (sku, units) in &outcome.stock {
                 stock.take(sku, units, is_on_sale)?;
             }
+            // The old URLs of a seller are those of another site.
+            for (_, listing) in product.listings.iter().filter(|_| self.owner.is_none()) {
+                let remarks = self.old_urls.add(listing, &outcome.record.handle);
+                outcome.remarks.extend(remarks);
+            }
             let is_changed = product.differs_from(&outcome.record);
             match (product.memo(&outcome), &product.stored) {
                 (Some(bytes), Some(stored)) if !is_changed => renewed.push(ImportMemo {
@@ -476,10 +481,6 @@ impl Writer {
                 _ => {}
             }
             report.count(before, &outcome.record, is_changed);
-            // The old URLs of a seller are those of another site.
-            for (_, listing) in product.listings.iter().filter(|_| self.owner.is_none()) {
-                self.old_urls.add(listing, &outcome.record.handle);
-            }
             report.remark(outcome.remarks);
             report.lose(outcome.lost);
             report.kept_counted += outcome.kept_counted;

@@ -117,8 +117,8 @@ async fn the_urls_of_woocommerce_work_without_postgresql() {
     let database = Database::create().await;
     let file = "ID,Type,SKU,Name,Published,Regular price,Categories\n\
         7,simple,V1,Potter's Vase,1,20,Home & Garden > Vases\n8,simple,V2,Potter's Vase,1,20,\n";
-    assert_eq!(import(&database, file, &["--dry-run"])["redirects"], 6);
-    assert_eq!(import(&database, file, &[])["redirects"], 6);
+    assert_eq!(import(&database, file, &["--dry-run"])["redirects"], 5);
+    assert_eq!(import(&database, file, &[])["redirects"], 5);
     assert_eq!(import(&database, file, &[])["redirects"], 0);
 
     // A new index gets the redirects that exist.
@@ -137,7 +137,7 @@ async fn the_urls_of_woocommerce_work_without_postgresql() {
     for (url, expected) in [
         ("/product/potters-vase/", json!("/products/potter-s-vase")),
         (
-            "/product/potter-s-vase-2/",
+            "/product/potters-vase-2/",
             json!("/products/potter-s-vase-2"),
         ),
         (
@@ -148,4 +148,20 @@ async fn the_urls_of_woocommerce_work_without_postgresql() {
     ] {
         assert_eq!(target(&server, url).await, expected, "{url}");
     }
+}
+
+#[tokio::test]
+async fn a_corrected_product_file_corrects_its_redirects() {
+    let database = Database::create().await;
+    let file = |lamp: u8, rug: u8| {
+        format!("Handle,Title,Price,URL\nlamp,Lamp,20,/item?id={lamp}\nrug,Rug,9,/item?id={rug}\n")
+    };
+    let first = import(&database, &file(2, 2), &[]);
+    assert_eq!(first["redirects"], 1, "{first}");
+    assert_eq!(first["remarks"][0]["message"]["code"], "old_url_repeated");
+    assert_eq!(import(&database, &file(1, 2), &[])["redirects"], 2);
+    assert_eq!(import(&database, &file(2, 1), &[])["redirects"], 2);
+    let server = Server::start(&database).await;
+    assert_eq!(target(&server, "/item?id=1").await, "/products/rug");
+    assert_eq!(target(&server, "/item?id=2").await, "/products/lamp");
 }

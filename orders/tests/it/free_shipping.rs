@@ -72,6 +72,7 @@ async fn a_code_that_depends_on_the_delivery_stays_and_the_quote_explains_it() {
     let other = new_guest(&orders);
     other.fill(&[("LAMP", 1)]).await;
     enter_code(&other, "NOPE").await.expect(409);
+    enter_code(&other, "OLD").await.expect(409);
     enter_code(&other, "SHIP").await.expect(200);
     let express = quote(&other, "AT", "express").await;
     assert_eq!(express["total"]["amount"], 2_000, "{express}");

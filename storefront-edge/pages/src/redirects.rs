@@ -91,9 +91,9 @@ async fn hop(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<Hop
         (Some(language), rest) if site.has_language(language) => (site.base(language), rest),
         _ => (String::new(), url),
     };
-    let mut found = look_up(shop, context, url).await;
+    let mut found = look_up(shop, context, url).await?;
     if found.is_none() && rest != url {
-        found = look_up(shop, context, rest).await.map(|mut redirect| {
+        found = look_up(shop, context, rest).await?.map(|mut redirect| {
             if view::split(&redirect.to).0.is_none() {
                 redirect.to.insert_str(0, &base);
             }
@@ -113,16 +113,27 @@ async fn hop(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<Hop
     Ok(to.map(|to| Hop { to, source: None }))
 }
 
-/// The catalog answers from its search index. While it is unavailable, only cached redirects apply.
-async fn look_up(shop: &Shop, context: &CallContext, url: &str) -> Option<Redirect> {
-    let path = url.split('?').next()?;
-    let url = [url, path]
+/// The catalog answers from its search index. An outage is an error, because search engines forget a
+/// URL after a `404`.
+async fn look_up(
+    shop: &Shop,
+    context: &CallContext,
+    url: &str,
+) -> Result<Option<Redirect>, Problem> {
+    let path = url.split('?').next().unwrap_or_default();
+    let Some(url) = [url, path]
         .into_iter()
-        .find(|url| url.len() <= MAX_URL_BYTES)?;
+        .find(|url| url.len() <= MAX_URL_BYTES)
+    else {
+        return Ok(None);
+    };
     let lookup = format!("{}?url={}", paths::REDIRECT, view::encode(url));
     let headers = HeaderMap::new();
-    let answer = shop.catalog.fetch(context, &lookup, &headers).await.ok()?;
-    serde_json::from_slice(&answer.body).ok()
+    let answer = shop.catalog.fetch(context, &lookup, &headers).await?;
+    if answer.status.is_server_error() {
+        return Err(Problem::new(ProblemType::Unavailable));
+    }
+    Ok(serde_json::from_slice(&answer.body).ok())
 }
 
 /// Passes on a query, such as that of a campaign, unless the redirect is for that query.

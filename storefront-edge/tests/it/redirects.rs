@@ -2,7 +2,10 @@
 
 use test_support::until;
 
-use super::shop::Shop;
+use super::{
+    scripted::{Edge, catalog, plain},
+    shop::Shop,
+};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn only_a_url_without_a_page_redirects_and_never_in_a_loop() {
@@ -61,4 +64,11 @@ async fn a_cached_404_ends_with_the_purge_of_a_new_redirect() {
         shop.get("/old").await.status == 301
     })
     .await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn no_old_url_is_called_gone_while_the_catalog_fails() {
+    let catalog = catalog(|_| async { plain(500, "") }).await;
+    let edge = Edge::in_front_of(&catalog.address, &[]).await;
+    edge.get("/product/vase/").await.expect(503);
 }

@@ -58,7 +58,7 @@ pub(super) fn source() -> Source {
             group.into_iter().map(|group| group.text).collect()
         },
         rows,
-        old_urls: super::old_urls::of_google,
+        old_urls: |_, _| Vec::new(),
         join,
         remark: None,
     }

@@ -79,10 +79,8 @@ pub(super) fn of_woocommerce(cells: &Cells<'_>, row: &Row) -> Vec<OldUrl> {
             continue;
         }
         if !name.is_empty() {
-            urls.push(OldUrl::Product(format!("/{product}/{name}")));
+            urls.push(OldUrl::Numbered(format!("/{product}/{name}")));
         }
-        // Products with the same name get the same numbers in both shops.
-        urls.push(OldUrl::BeforeHandle(format!("/{product}/")));
         urls.push(OldUrl::Page(format!("/{shop}"), "/products".to_owned()));
         for depth in 1..=path.len() {
             let old: Vec<String> = path[..depth].iter().map(|name| named(name)).collect();
@@ -100,7 +98,7 @@ pub(super) fn of_magento(_: &Cells<'_>, row: &Row) -> Vec<OldUrl> {
     let Some(key) = &row.handle else {
         return Vec::new();
     };
-    let url = |suffix: &str| OldUrl::Product(format!("/{}{suffix}", key.text));
+    let url = |suffix: &str| OldUrl::Derived(format!("/{}{suffix}", key.text));
     [".html", ""].map(url).into()
 }
 
@@ -119,25 +117,35 @@ pub(super) fn of_prestashop(cells: &Cells<'_>, row: &Row) -> Vec<OldUrl> {
     }
     let mut urls = Vec::new();
     for folder in &folders {
-        let url = |page: &String| OldUrl::Product(format!("{folder}/{page}.html"));
+        let url = |page: &String| OldUrl::Derived(format!("{folder}/{page}.html"));
         urls.extend(pages.iter().map(url));
     }
     urls
 }
 
-/// The URL of a product's page. A query names a variant or a campaign, unless the path is that of a
-/// script.
+/// Parameters that name the product. Others name a variant or a campaign.
+const ID_PARAMETERS: [&str; 9] = [
+    "id",
+    "id_product",
+    "product_id",
+    "products_id",
+    "productid",
+    "pid",
+    "product",
+    "item",
+    "sku",
+];
+
+/// The URL of a product's page, with its query only if that names the product.
 fn page(url: &str) -> Option<OldUrl> {
     let source = redirects::source(url).ok()?;
-    let url = match source.contains(".php?") {
+    let (path, query) = source.split_once('?').unwrap_or((source.as_str(), ""));
+    let mut names = query.split('&').filter_map(|pair| pair.split('=').next());
+    let url = match path.ends_with(".php") || names.any(|name| ID_PARAMETERS.contains(&name)) {
         true => url,
         false => url.split('?').next()?,
     };
-    Some(OldUrl::Product(url.to_owned()))
-}
-
-pub(super) fn of_google(cells: &Cells<'_>, _: &Row) -> Vec<OldUrl> {
-    Vec::from_iter(cells.filled("link").and_then(|link| page(&link.text)))
+    Some(OldUrl::Stated(url.to_owned()))
 }
 
 /// The column has a whole URL, or only the product's name in it.
@@ -154,12 +162,13 @@ pub(super) fn of_table(cells: &Cells<'_>, _: &Row) -> Vec<OldUrl> {
     Vec::from_iter(url.and_then(|url| page(&url.text)))
 }
 
-/// Adds the URLs in the columns that every source can have.
+/// Adds the URLs in the columns that every source can have, and in Google's `link`.
 pub(super) fn read_columns(cells: &Cells<'_>, row: &mut Row) {
-    let url = cells.filled("old url").map(|cell| cell.text);
+    let urls = ["old url", "link"].into_iter();
+    let urls = urls.filter_map(|name| Some(cells.filled(name)?.text));
     let path = cells.filled("url path");
     let path = path.map(|cell| format!("/{}", cell.text.trim_start_matches('/')));
-    for url in url.into_iter().chain(path) {
+    for url in urls.chain(path) {
         match page(&url) {
             Some(page) => row.old_urls.push(page),
             None => row.remarks.push(messages::old_url_skipped(&url)),

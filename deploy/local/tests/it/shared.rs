@@ -15,6 +15,7 @@ mod personal_data;
 mod prices;
 mod respond_async;
 mod reviews;
+mod search_engines;
 mod secrets;
 mod shopify;
 mod sign_in;

@@ -68,8 +68,13 @@ fn every_source_brings_its_texts_and_urls_and_names_what_it_drops() {
         let mut products = open(&file);
         assert_eq!(products.dropped_columns(), ["Cost"], "{header}");
         let listing = products.next().unwrap().unwrap();
-        let expected = old_url.map(|url| OldUrl::Product(url.to_owned()));
-        assert_eq!(listing.rows[0].old_urls.first(), expected.as_ref());
+        let found = listing.rows[0].old_urls.first().map(|url| match url {
+            OldUrl::Stated(url)
+            | OldUrl::Derived(url)
+            | OldUrl::Numbered(url)
+            | OldUrl::Page(url, _) => url.as_str(),
+        });
+        assert_eq!(found, old_url);
     }
 }
 

@@ -1,12 +1,7 @@
 //! Why a discount code saves nothing, and whether a cart keeps it. Pure.
 
 use orders_api::UnusedCode;
-use orders_pricing::{Class, DiscountReason, Id, Quote, Settings, Subject};
-
-fn is_for_shipping(settings: &Settings, discount: &Id) -> bool {
-    let discount = settings.discount(discount.as_str());
-    discount.is_some_and(|discount| discount.effect.class() == Class::Shipping)
-}
+use orders_pricing::{Class, DiscountReason, Quote, Settings, Subject};
 
 /// `None` if the code lowers the price.
 pub(crate) fn unused(settings: &Settings, quote: &Quote, code: &str) -> Option<UnusedCode> {
@@ -21,26 +16,9 @@ pub(crate) fn unused(settings: &Settings, quote: &Quote, code: &str) -> Option<U
         .then(|| UnusedCode::new(code.to_owned(), why.result.clone(), is_for_shipping))
 }
 
-/// Returns whether the code may save something with another address or shipping method. Shoppers
-/// choose these after they have entered it.
-pub(crate) fn depends_on_delivery(settings: &Settings, unused: &UnusedCode) -> bool {
-    match &unused.reason {
-        DiscountReason::OtherMarket => true,
-        DiscountReason::NothingToDiscount | DiscountReason::AddsNothing { .. } => {
-            unused.is_for_shipping
-        }
-        DiscountReason::NotCombined { with, .. } => {
-            unused.is_for_shipping || with.iter().any(|rival| is_for_shipping(settings, rival))
-        }
-        DiscountReason::Applied { .. }
-        | DiscountReason::UsedUp
-        | DiscountReason::NotStarted
-        | DiscountReason::Ended
-        | DiscountReason::OtherCurrency
-        | DiscountReason::FirstOrderOnly
-        | DiscountReason::CustomerLimit
-        | DiscountReason::QuantityTooLow { .. }
-        | DiscountReason::SubtotalTooLow { .. }
-        | DiscountReason::UnknownCode => false,
-    }
+/// Returns whether a code that saves nothing on the goods alone may do so with an address and a
+/// shipping method. Shoppers choose these after they have entered it.
+pub(crate) fn depends_on_delivery(unused: &UnusedCode) -> bool {
+    unused.reason == DiscountReason::OtherMarket
+        || unused.is_for_shipping && unused.reason == DiscountReason::NothingToDiscount
 }

@@ -72,6 +72,8 @@ pub struct Choice {
     pub refused: Vec<Shortage>,
     /// Only the cart shows this price, so it may rest on an older answer of PostgreSQL.
     pub is_preview: bool,
+    /// Prices the goods alone, so that no shipping method has to take them.
+    pub(crate) ignores_shipping: bool,
 }
 
 /// Cheap to clone.
@@ -113,6 +115,9 @@ impl Quotes {
         input.shipping_method = choice.method;
         input.seller_methods = choice.seller_methods;
         input.payment = choice.payment;
+        for line in &mut input.lines {
+            line.no_shipping |= choice.ignores_shipping;
+        }
         input.smallest_payment = self.payments.smallest(input.market.currency);
         input.charge_step = self.charge_step(input.market.currency);
         let is_test = cart.lines.iter().all(|line| line.sku.is_test());

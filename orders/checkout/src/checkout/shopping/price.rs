@@ -245,15 +245,12 @@ impl Checkouts {
             return Err(Refused::TooMany);
         }
         cart.codes.push(clean::line(code));
-        let priced = self
-            .quotes
-            .price(&self.services.context, &cart, Choice::default());
-        let priced = match priced.await {
-            Ok(priced) => Some(priced),
-            // The shopper's address may get a parcel, although the market's country gets none.
-            Err(NoQuote::NotDelivered) => None,
-            Err(error) => return Err(other(error.into())),
+        let goods = Choice {
+            ignores_shipping: true,
+            ..Choice::default()
         };
+        let priced = self.quotes.price(&self.services.context, &cart, goods);
+        let priced = priced.await.map_err(|error| other(error.into()))?;
         let settings = self.quotes.settings.get().await;
         let settings = settings.ok_or_else(|| other(NoQuote::Unavailable.into()))?;
         let mut card = None;
@@ -264,9 +261,8 @@ impl Checkouts {
                     .map_err(|_| other(NotBought::Unavailable(Service::Database)))?
                     .ok_or(Refused::Unknown)?,
             );
-        } else if let Some(priced) = priced
-            && let Some(unused) = codes::unused(&settings, &priced.quote, code)
-            && !codes::depends_on_delivery(&settings, &unused)
+        } else if let Some(unused) = codes::unused(&settings, &priced.quote, code)
+            && !codes::depends_on_delivery(&unused)
         {
             return Err(Refused::Because(unused.reason));
         }
