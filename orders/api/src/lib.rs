@@ -35,6 +35,7 @@ mod price_rules;
 mod quote;
 mod quote_preview;
 pub mod redacted;
+mod refund;
 mod seller_fulfilment;
 mod shipping_offer;
 mod sub_order;
@@ -99,6 +100,10 @@ pub use quote::{
     NO_SHIPPING, PaymentQuote, QuoteRequest, QuoteResponse, QuotedLine, UnusedCode,
 };
 pub use quote_preview::{QuotePreview, QuoteTotals, QuotedShipping};
+pub use refund::{
+    RefundBreakdown, RefundItem, RefundPreview, RefundPreviews, RefundRow, RefundWithTerms,
+    RefusedOrder, ReturnWithTerms,
+};
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
 pub use sub_order::{MAX_CART_SELLERS, OrderPart, PartGoods};
@@ -269,6 +274,12 @@ pub mod paths {
         /// `GET` [`crate::LatePart`].
         pub const LATE_PARTS: &str = "/admin/v1/late-parts";
         pub const REFUND: &str = "/admin/v1/orders/{id}/refund";
+        /// `POST` with the body of the command: a [`crate::RefundPreview`].
+        pub const PREVIEW_REFUND: &str = "/admin/v1/orders/{id}/refund/preview";
+        pub const PREVIEW_RETURN: &str = "/admin/v1/orders/{id}/return/preview";
+        pub const PREVIEW_CANCEL: &str = "/admin/v1/orders/{id}/cancel/preview";
+        /// `POST` with the body of a batch: [`crate::RefundPreviews`].
+        pub const PREVIEW_BATCH: &str = "/admin/v1/order-batches/preview";
         /// `GET` and `PUT` [`crate::OrderLimit`].
         pub const ORDER_LIMITS: &str = "/admin/v1/order-limits";
         /// `GET` [`crate::HeldStock`].

@@ -38,6 +38,14 @@ storefront_types::declare_messages! {
     withdrawal_not_declinable(number) =
         "the shopper withdrew from the contract with return {number}, which a shop cannot decline";
     refund_too_high(amount) = "the order has {amount} left to refund";
+    deduction_too_high(amount) = "the shop can keep at most {amount} of these items";
+    terms_without_amount() =
+        "an amount is all that goes back; leave this out, or name items without an amount";
+    shipping_is_owed() =
+        "the shopper withdrew from the contract, so the shipping goes back with the last item";
+    amount_of_several_sellers() =
+        "these items belong to several sellers; refund an amount for the items of each one";
+    preview_needs_refund() = "only a cancellation or a refund has a preview";
     amount_required() = "say how much money came";
     amount_not_positive() = "use an amount above 0";
     duplicate_sku(sku) = "{sku} is named twice; name it once with the sum";
@@ -220,7 +228,7 @@ storefront_types::declare_messages! {
     incomplete_comparison() as required = "send `before_from` and `before_to`";
     usage_limit_fixed() = "the shop counts the uses; to end the discount, set `conditions.until`";
     returned_lines_required() = "name the goods in lines, or use keep";
-    lines_or_amount_required() = "send either lines or an amount";
+    lines_or_amount_required() = "send lines, an amount, or both";
     invalid_item_count(max) as invalid_batch_size = "name 1 to {max} orders";
     duplicate_order() = "name each order once";
     too_many_order_changes() = "the order was changed more often than any order is";

@@ -68,7 +68,8 @@ pub struct RefundedUnits {
     pub quantity: u32,
 }
 
-/// `POST /admin/v1/orders/{id}/refund`, with an `Idempotency-Key`. Send either `lines` or `amount`.
+/// `POST /admin/v1/orders/{id}/refund`, with an `Idempotency-Key`. Send `lines`, `amount`, or both.
+/// [`crate::RefundWithTerms`] has all fields.
 /// A later return of the same units refunds nothing more. Refunded units that have not shipped are
 /// cancelled.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -27,7 +27,7 @@ use catalog_api::{CatalogClient, CurrentBrand};
 use futures_util::{StreamExt, stream};
 use orders_api::messages;
 use orders_db::{Connections, DatabaseError, Wakeup};
-use orders_records::{OrderAggregate, StateStore, provision};
+use orders_records::{Credit, OrderAggregate, StateStore, provision};
 use orders_settings::{BusinessStore, CurrentSettings};
 use paper::{Paper, PaperError};
 use storefront_service::{
@@ -335,7 +335,7 @@ impl Documents {
     ) -> Result<Option<T>, DatabaseError> {
         match &result {
             Err(error) if !error.is_temporary() => {
-                tracing::error!(%error, order = %due.order, "an order has no invoice yet");
+                tracing::error!(%error, order = %due.order, "a document of an order has no number yet");
                 numbers::postpone(&self.sql, due).await?;
                 Ok(finish_item(due.order, result))
             }
@@ -362,8 +362,16 @@ impl Documents {
         {
             provision::want_late(&self.sql, order.id).await?;
         }
-        self.prepare_sub_orders(order, &due, titles).await?;
-        let Some(content) = self.content(order, None, &due, titles).await else {
+        let content = self.content(order, None, &due, titles).await;
+        let of_sellers = self.contents_of_sellers(order, &due, titles).await;
+        if due.kind == Kind::CreditNote {
+            let all = content
+                .iter()
+                .chain(of_sellers.iter().map(|(_, note)| note));
+            check_credit_notes(order, &due, all.map(|note| note.total).sum())?;
+        }
+        self.prepare_sub_orders(order, &due, &of_sellers).await?;
+        let Some(content) = content else {
             numbers::forget(&self.sql, due).await?;
             return Ok(None);
         };
@@ -485,6 +493,22 @@ impl Documents {
     ) -> Result<Vec<Issued>, DatabaseError> {
         numbers::of_period(&self.sql, period, after, limit).await
     }
+}
+
+/// An issued document never changes, so credit notes that differ from their refund get no number. They
+/// stay in the queue, where the job's failures and the audit report them.
+fn check_credit_notes(order: &OrderAggregate, due: &Due, total: i64) -> Result<(), DatabaseError> {
+    let mut credits = order.credits.iter();
+    let credit = credits.find(|credit| credit.version == due.version);
+    let refund = credit.map_or(0, Credit::amount);
+    if total == refund {
+        return Ok(());
+    }
+    let reason = format!(
+        "change {} refunds {refund}, but its credit notes would have {total}; compare its `breakdown` in the order's history",
+        due.version
+    );
+    Err(sqlx::Error::Decode(reason.into()).into())
 }
 
 /// Adds a document to a paper. Documents without content are in the archive of old orders.

@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::{extract::FromRequestParts, response::Response};
 use futures_util::future::join_all;
 use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
-use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand, messages};
+use orders_api::{CancelCommand, OrderBatch, RefundWithTerms, ShipCommand, messages};
 use orders_db::{DatabaseError, Wakeup};
 use orders_http::{Answer, database_failed, required_key};
 use orders_records::{
@@ -91,7 +91,7 @@ pub(crate) enum Action {
     /// Needs the permission `ship`.
     Ship(ShipCommand),
     /// Needs the permission `refunds`.
-    Refund(RefundCommand),
+    Refund(RefundWithTerms),
 }
 
 /// The permission to begin and to stop the action with this name.
@@ -124,7 +124,7 @@ pub(crate) struct Item {
     /// The order's `version` that the caller has seen. The order is refused if its goods, money or
     /// address have changed since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    version: Option<i32>,
+    pub(crate) version: Option<i32>,
 }
 
 impl Item {
@@ -151,7 +151,10 @@ impl Action {
     }
 
     /// Returns the reason, and the command for one order.
-    fn command(&self, item: &Item) -> Result<(Option<&str>, OrderCommand), ProblemResponse> {
+    pub(crate) fn command(
+        &self,
+        item: &Item,
+    ) -> Result<(Option<&str>, OrderCommand), ProblemResponse> {
         Ok(match self {
             Self::Tag { add, remove } => (
                 None,

@@ -2,13 +2,13 @@
 
 use http::{HeaderMap, header};
 use orders_api::{
-    CancelCommand, MAX_CART_LINES, RefundCommand, RefundedGoods, RefundedUnits, ReturnLine,
+    CancelCommand, MAX_CART_LINES, RefundWithTerms, RefundedGoods, RefundedUnits, ReturnLine,
     ShipCommand, UnitsFrom, UnitsOf, messages,
 };
 use orders_http::{calling_seller, idempotency_key, required_key};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use orders_pricing::MAX_AMOUNT;
-use orders_records::{OrderCommand, TransitionRequest, WantedRefund};
+use orders_records::{OrderCommand, RefundTerms, TransitionRequest, WantedRefund};
 use storefront_service::{ProblemResponse, Staff, expected_version, invalid, invalid_field};
 use storefront_types::Money;
 use texts::clean;
@@ -143,29 +143,44 @@ pub(crate) fn cancel(said: &CancelCommand) -> Result<OrderCommand, ProblemRespon
     Ok(command.for_seller(said.seller.as_ref()))
 }
 
-pub(crate) fn refund(said: &RefundCommand) -> Result<OrderCommand, ProblemResponse> {
+pub(crate) fn refund(said: &RefundWithTerms) -> Result<OrderCommand, ProblemResponse> {
     Ok(refund_of_any_sub_order(said)?.for_seller(said.seller.as_ref()))
 }
 
-fn refund_of_any_sub_order(said: &RefundCommand) -> Result<OrderCommand, ProblemResponse> {
-    let (lines, restock) = match (said.lines.as_slice(), said.amount, said.goods) {
-        (lines @ [_, ..], None, RefundedGoods::Keep) => {
-            return Ok(OrderCommand::Refund(WantedRefund::Lines(units(lines)?)));
-        }
-        ([], Some(amount), RefundedGoods::Keep) => {
-            return Ok(OrderCommand::Refund(WantedRefund::Amount(amount)));
-        }
-        (lines @ [_, ..], None, goods) => (units(lines)?, goods == RefundedGoods::Restock),
-        ([], Some(_), _) => {
-            return Err(invalid_field("goods", messages::returned_lines_required()));
-        }
-        _ => {
+fn refund_of_any_sub_order(said: &RefundWithTerms) -> Result<OrderCommand, ProblemResponse> {
+    let lines = units(&said.lines)?;
+    let terms = terms(said.refund_shipping, said.deduction)?;
+    let is_kept = said.goods == RefundedGoods::Keep;
+    match (lines.is_empty(), said.amount) {
+        (true, None) => {
             return Err(invalid_field(
                 "amount",
                 messages::lines_or_amount_required(),
             ));
         }
-    };
+        (true, Some(_)) if !is_kept => {
+            return Err(invalid_field("goods", messages::returned_lines_required()));
+        }
+        (_, Some(_)) if terms.deduction.is_some() => {
+            return Err(invalid_field("deduction", messages::terms_without_amount()));
+        }
+        (_, Some(_)) if is_kept && terms.refund_shipping.is_some() => {
+            let reason = messages::terms_without_amount();
+            return Err(invalid_field("refund_shipping", reason));
+        }
+        (true, Some(amount)) => return Ok(OrderCommand::Refund(WantedRefund::Amount(amount))),
+        (false, Some(amount)) if is_kept => {
+            return Ok(OrderCommand::Refund(WantedRefund::Reduction {
+                lines,
+                amount,
+            }));
+        }
+        (false, None) if is_kept => {
+            return Ok(OrderCommand::Refund(WantedRefund::Lines(lines)).on_terms(terms));
+        }
+        (false, _) => {}
+    }
+    let restock = said.goods == RefundedGoods::Restock;
     // A return also refunds its units, unless they were refunded before.
     let returned = |Units { sku, quantity }: Units| ReturnedUnits {
         sku,
@@ -173,9 +188,27 @@ fn refund_of_any_sub_order(said: &RefundCommand) -> Result<OrderCommand, Problem
         restock,
         location: None,
     };
-    Ok(OrderCommand::Return {
+    let command = OrderCommand::Return {
         lines: lines.into_iter().map(returned).collect(),
         already_refunded: refunded_units(&said.already_refunded)?,
+    };
+    Ok(command.on_terms(RefundTerms {
+        total: said.amount,
+        ..terms
+    }))
+}
+
+pub(crate) fn terms(
+    refund_shipping: Option<bool>,
+    deduction: Option<Money>,
+) -> Result<RefundTerms, ProblemResponse> {
+    if deduction.is_some_and(|deduction| deduction.amount() < 0) {
+        return Err(invalid_field("deduction", messages::amount_not_positive()));
+    }
+    Ok(RefundTerms {
+        refund_shipping,
+        deduction: deduction.filter(|deduction| deduction.amount() > 0),
+        total: None,
     })
 }
 

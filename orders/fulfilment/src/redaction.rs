@@ -8,7 +8,7 @@ use storefront_service::{ProblemResponse, Staff, missing_permission, private};
 use storefront_token::{Permission, Viewer};
 
 /// Fields of an order that only colleagues with the permission `sales` see.
-const AMOUNTS: [&str; 14] = [
+const AMOUNTS: [&str; 15] = [
     "balance",
     "total",
     "tax",
@@ -18,6 +18,7 @@ const AMOUNTS: [&str; 14] = [
     "unit_price",
     "refunds",
     "refund",
+    "breakdown",
     "fee",
     "amount",
     "missing",

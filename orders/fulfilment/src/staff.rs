@@ -10,5 +10,6 @@ pub(crate) mod overview;
 pub(crate) mod phone_orders;
 pub(crate) mod pick_up;
 pub(crate) mod picking;
+pub(crate) mod previews;
 pub(crate) mod quotes;
 pub(crate) mod unpaid;

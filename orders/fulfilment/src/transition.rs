@@ -29,12 +29,12 @@ pub(crate) async fn carry_out(
     Box::pin(app.check_arrived(request)).await?;
     Box::pin(app.check_return_locations(request)).await?;
     let uncovered = Box::pin(cancelled_first(app, request)).await?;
-    let mut done = app.states.transition_uncovered(request, &uncovered).await;
+    let mut done = app.settlement.transition(request, &uncovered).await;
     if matches!(done, Err(TransitionError::NotFound))
         && recorded(app, context, request.order).await?
     {
         let uncovered = Box::pin(cancelled_first(app, request)).await?;
-        done = app.states.transition_uncovered(request, &uncovered).await;
+        done = app.settlement.transition(request, &uncovered).await;
     }
     let kind = request.command.name();
     count(kind, done.is_ok());
@@ -165,9 +165,9 @@ pub(crate) fn refusal(order: OrderId, error: TransitionError) -> ProblemResponse
         TransitionError::CommandWaits => Problem::new(ProblemType::VersionConflict)
             .detail(messages::order_has_waiting_command())
             .into(),
-        TransitionError::NotWithheld(_) | TransitionError::MoveExpired => {
-            unavailable(messages::transition_unavailable())
-        }
+        TransitionError::NotWithheld(_)
+        | TransitionError::ProviderUnread
+        | TransitionError::MoveExpired => unavailable(messages::transition_unavailable()),
         TransitionError::Database(error) => {
             let _order = tracing::warn_span!("transition", %order).entered();
             failed(&error, messages::transition_unavailable())
@@ -234,6 +234,11 @@ fn problem(refused: &Refused) -> Problem {
         Refused::TooMuch { possible } => {
             conflict(messages::refund_too_high(possible)).member("possible", possible)
         }
+        Refused::DeductionTooHigh { possible } => {
+            conflict(messages::deduction_too_high(possible)).member("possible", possible)
+        }
+        Refused::ShippingIsOwed => conflict(messages::shipping_is_owed()),
+        Refused::SeveralSellers => invalid_field("lines", messages::amount_of_several_sellers()).0,
         Refused::UnknownPayment { version } => {
             conflict(messages::manual_payment_not_found(version))
         }

@@ -19,23 +19,29 @@ pub(crate) struct Entry {
 /// lower the price.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Account {
-    /// Gift cards paid this part of the price, and refunds go to them first.
+    /// Gift cards paid this part of the price.
     cards: i64,
+    /// The part of the refunds that went to them.
+    pub(crate) to_cards: i64,
     /// The shopper pays the rest.
     price: i64,
     entries: Vec<Entry>,
     /// What the payment provider keeps for the shop once its refunds are through. The history does
     /// not say it, so [`crate::aggregate`] sets it.
     pub(crate) at_provider: i64,
+    /// What went back in the provider's dashboard beyond the refunds that offset it. Set likewise.
+    pub(crate) unmatched: i64,
 }
 
 impl Account {
     pub(crate) const fn of(quote: &Quote) -> Self {
         Self {
             cards: quote.total - quote.to_pay,
+            to_cards: 0,
             price: quote.to_pay,
             entries: Vec::new(),
             at_provider: 0,
+            unmatched: 0,
         }
     }
 
@@ -43,9 +49,13 @@ impl Account {
         &self.entries
     }
 
-    /// What gift cards still have to get before a refund lowers the amount to pay.
-    pub(crate) fn on_cards(&self, refunded: i64) -> i64 {
-        (self.cards - refunded).max(0)
+    pub(crate) const fn cards(&self) -> i64 {
+        self.cards
+    }
+
+    /// What gift cards have paid and not got back.
+    pub(crate) const fn on_cards(&self) -> i64 {
+        self.cards - self.to_cards
     }
 
     /// The money that staff received, without what they sent back.
@@ -56,7 +66,7 @@ impl Account {
     /// What the shopper still has to pay, or what the shop has to send back as a negative amount.
     /// The shop never sends back more than it has.
     pub(crate) fn balance(&self, refunded: i64) -> i64 {
-        let owed = self.price - (refunded - self.cards).clamp(0, self.price);
+        let owed = self.price - (refunded - self.to_cards).clamp(0, self.price);
         let waived: i64 = self.entries.iter().map(|entry| entry.waived).sum();
         let held = self.received() + self.at_provider;
         (owed - waived).max(0) - held
@@ -120,10 +130,11 @@ mod tests {
     }
 
     #[test]
-    fn gift_cards_get_their_part_of_a_refund_first() {
+    fn what_goes_to_gift_cards_is_not_owed_again() {
         let mut account = account();
         account.count(2, 700);
         for (refunded, back) in [(0, 0), (300, 0), (400, 100), (1_000, 700)] {
+            account.to_cards = i64::min(refunded, 300);
             assert_eq!(account.excess(refunded), back, "{refunded}");
         }
     }
@@ -133,6 +144,7 @@ mod tests {
         let mut account = account();
         account.settle(2, Some(650), 0);
         assert_eq!(account.balance(0), 0);
+        account.to_cards = 300;
         assert_eq!(account.excess(400), 100, "a part of the goods came back");
         assert_eq!(account.excess(1_000), 650, "the order was cancelled");
     }

@@ -1,12 +1,14 @@
 //! Reads everything that PostgreSQL has about an order.
 
 mod balance;
+mod preview;
 mod sub_orders;
 
 use catalog_api::Supply;
 use orders_api::{
     Address, Contact, EffectState, HistoryEntry, Order, OrderDetail, OrderLine, OrderStatus,
-    Parcel, RefundState, RefundedUnits, ReturnRequest, ReturnState, UnitsOf, order_number,
+    Parcel, RefundBreakdown, RefundState, RefundedUnits, ReturnRequest, ReturnState, UnitsOf,
+    order_number,
 };
 use orders_outbox::Units;
 use orders_pricing::{Priced, QuoteLine};
@@ -56,6 +58,16 @@ pub struct Credit {
 }
 
 impl Credit {
+    /// That of a sub-order has only its rows.
+    pub const fn breakdown(&self) -> &RefundBreakdown {
+        &self.after.last_refund
+    }
+
+    /// In minor units.
+    pub const fn amount(&self) -> i64 {
+        self.after.refunded - self.before.refunded
+    }
+
     /// The units were cancelled before the invoice, which then leaves them out. They have no credit
     /// note.
     pub fn is_before_invoice(&self) -> bool {

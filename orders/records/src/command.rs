@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use orders_api::{Address, Contact, OrderStatus};
+use orders_api::{Address, Contact, OrderStatus, RefundBreakdown};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, LocationId, Money, SellerId, Sku};
@@ -88,6 +88,11 @@ pub enum Command {
         already_refunded: Vec<Units>,
     },
     Refund(Refund),
+    /// A return, or a refund of shipped units, with other amounts than usual.
+    OnTerms {
+        terms: Terms,
+        command: Box<Command>,
+    },
     RequestReturn {
         lines: Vec<Units>,
         /// The shopper withdraws from the contract, so the shop cannot decline.
@@ -150,6 +155,22 @@ pub enum Refund {
     /// Refunds the price that the shopper paid for these units.
     Lines(Vec<Units>),
     Amount(Money),
+    /// Lowers the price of these units, which stay paid.
+    Reduction {
+        lines: Vec<Units>,
+        amount: Money,
+    },
+}
+
+/// What staff choose about the refund of units.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+pub struct Terms {
+    /// `None`: with the last unit that needed shipping.
+    pub refund_shipping: Option<bool>,
+    /// What the shop keeps of the units' price.
+    pub deduction: Option<Money>,
+    /// All that goes back. The deduction then follows from it.
+    pub total: Option<Money>,
 }
 
 impl Command {
@@ -177,6 +198,16 @@ impl Command {
         }
     }
 
+    pub fn on_terms(self, terms: Terms) -> Self {
+        match terms == Terms::default() {
+            true => self,
+            false => Self::OnTerms {
+                terms,
+                command: Box::new(self),
+            },
+        }
+    }
+
     pub(crate) const fn seller(&self) -> Option<&SellerId> {
         match self {
             Self::ForSeller { seller, .. } => Some(seller),
@@ -197,6 +228,7 @@ impl Command {
         match self {
             Self::ForSeller { command, .. }
             | Self::WithoutRestock { command }
+            | Self::OnTerms { command, .. }
             | Self::AtLocation { command, .. } => command.plain(),
             _ => self,
         }
@@ -213,6 +245,7 @@ impl Command {
         match self {
             Self::ForSeller { command, .. }
             | Self::WithoutRestock { command }
+            | Self::OnTerms { command, .. }
             | Self::AtLocation { command, .. } => command.name(),
             Self::Pay { .. } | Self::Receive { .. } => "pay",
             Self::PayBack { .. } => "pay-back",
@@ -236,7 +269,7 @@ impl Command {
     }
 }
 
-/// What a refund is for, if its change does not imply it. Releases up to `dbca8713` ignore it.
+/// The units and the shipping that count as refunded after a change. Releases up to `dbca8713` ignore it.
 ///
 /// Without it, cancelled and returned units are first those that were refunded before, shipping goes
 /// back with the last unit, and an amount lowers the price of everything that was ordered.
@@ -250,6 +283,9 @@ pub struct Covers {
     /// The sub-orders whose shipping goes back while they still have digital goods. `None`: the shop.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) shipping: Vec<Option<SellerId>>,
+    /// The units whose price an amount lowers, if staff named them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) reduced: Vec<Units>,
 }
 
 /// PostgreSQL keeps these forever, so fields are only added.
@@ -310,6 +346,9 @@ pub enum Change {
     },
     Cancelled {
         refund: i64,
+        /// Releases up to `2eb37e8e` neither write nor read the breakdown of a refund.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        breakdown: Option<RefundBreakdown>,
     },
     /// The other units are still to be shipped, or were shipped before.
     CancelledInPart {
@@ -317,12 +356,16 @@ pub enum Change {
         refund: i64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         covers: Option<Covers>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        breakdown: Option<RefundBreakdown>,
     },
     Returned {
         lines: Vec<ReturnedUnits>,
         refund: i64,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         covers: Option<Covers>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        breakdown: Option<RefundBreakdown>,
     },
     /// No goods came back. Without lines, the merchant chose the amount.
     Refunded {
@@ -333,6 +376,8 @@ pub enum Change {
         seller: Option<SellerId>,
         #[serde(default, skip_serializing_if = "Option::is_none")]
         covers: Option<Covers>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        breakdown: Option<RefundBreakdown>,
     },
     ReturnRequested {
         number: u32,
@@ -354,7 +399,7 @@ impl Change {
     /// The money that goes back, in minor units.
     pub const fn refund(&self) -> i64 {
         match self {
-            Self::Cancelled { refund }
+            Self::Cancelled { refund, .. }
             | Self::CancelledInPart { refund, .. }
             | Self::Returned { refund, .. }
             | Self::Refunded { refund, .. } => *refund,
@@ -363,12 +408,32 @@ impl Change {
     }
 
     pub(crate) const fn set_refund(&mut self, amount: i64) {
-        if let Self::Cancelled { refund }
+        if let Self::Cancelled { refund, .. }
         | Self::CancelledInPart { refund, .. }
         | Self::Returned { refund, .. }
         | Self::Refunded { refund, .. } = self
         {
             *refund = amount;
+        }
+    }
+
+    pub(crate) const fn breakdown(&self) -> Option<&RefundBreakdown> {
+        match self {
+            Self::Cancelled { breakdown, .. }
+            | Self::CancelledInPart { breakdown, .. }
+            | Self::Returned { breakdown, .. }
+            | Self::Refunded { breakdown, .. } => breakdown.as_ref(),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn set_breakdown(&mut self, new: Option<RefundBreakdown>) {
+        if let Self::Cancelled { breakdown, .. }
+        | Self::CancelledInPart { breakdown, .. }
+        | Self::Returned { breakdown, .. }
+        | Self::Refunded { breakdown, .. } = self
+        {
+            *breakdown = new;
         }
     }
 
@@ -426,6 +491,14 @@ pub enum Refused {
     TooMuch {
         possible: Money,
     },
+    /// The units' refund is smaller.
+    DeductionTooHigh {
+        possible: Money,
+    },
+    /// The shopper withdrew from the contract, so the shop cannot keep the shipping.
+    ShippingIsOwed,
+    /// An amount names lines of more than one sub-order.
+    SeveralSellers,
     /// The order has another currency.
     OtherCurrency {
         currency: Currency,

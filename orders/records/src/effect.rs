@@ -152,8 +152,7 @@ fn named(parts: &[&[u8]]) -> Uuid {
 
 /// Returns the effects of a change in a fixed order. `state` is the order before the change.
 ///
-/// A gift card gets its part of a refund first, so that shoppers cannot turn a card into cash. Only
-/// a whole cancellation gives the uses of coupons back.
+/// Only a whole cancellation gives the uses of coupons back.
 pub(crate) fn effects(
     order: OrderId,
     priced: &Priced,
@@ -195,7 +194,8 @@ pub(crate) fn effects(
         }
         _ => Vec::new(),
     };
-    let cards = to_gift_cards(priced, state.refunded, change.refund());
+    let refund = state.breakdown_of(change);
+    let cards = to_gift_cards(priced, state.account.to_cards, refund.to_gift_cards);
     let amount = change.refund()
         - cards
             .iter()
@@ -207,10 +207,12 @@ pub(crate) fn effects(
             .map(|(sku, units)| restock(sku, *units, &virtual_location())),
     );
     // Staff may have recorded less money than the price.
-    let (amount, is_paid) = match state.owes_after(change) {
-        Some(back) => (back, true),
+    let (amount, is_paid) = match state.bill {
+        Some(_) if refund.to_payment > 0 => (refund.to_payment, true),
         // The shop has waived this part, or its money went back before.
-        None => (amount, state.is_paid && state.bill.is_none()),
+        Some(_) => (amount, false),
+        // The provider's refund includes the offset, which `payment::offsets` then leaves out.
+        None => (amount, state.is_paid),
     };
     // The payment of a cancelled order is voided, also if nothing of it is left to refund.
     let is_whole = matches!(change, Change::Cancelled { .. });
@@ -268,7 +270,7 @@ pub(crate) fn with_stock_details(
 }
 
 /// The part of a refund that each gift card gets, in minor units, after `before` minor units went
-/// back earlier.
+/// to the cards earlier.
 fn to_gift_cards(priced: &Priced, before: i64, refund: i64) -> Vec<(Sku, u32)> {
     let mut start = 0;
     let after = before + refund;
@@ -426,6 +428,7 @@ mod tests {
                 refund,
                 seller: None,
                 covers: None,
+                breakdown: None,
             };
             let effects = effects(OrderId::new(Uuid::nil()), &priced, &state, &change);
             state.apply(&change, time::OffsetDateTime::UNIX_EPOCH);
@@ -454,7 +457,10 @@ mod tests {
             OrderId::new(Uuid::nil()),
             &priced,
             &state,
-            &Change::Cancelled { refund: 1_000 },
+            &Change::Cancelled {
+                refund: 1_000,
+                breakdown: None,
+            },
         ));
         let expected = [
             ("coupon:winter", 1),
@@ -493,6 +499,7 @@ mod tests {
                 refund,
                 seller: None,
                 covers: None,
+                breakdown: None,
             };
             let effects = effects(OrderId::new(Uuid::nil()), &priced, &state, &change);
             let expected = EffectBody::Refund {

@@ -42,11 +42,10 @@ struct SoldCard {
 enum Owed {
     /// Each of these cards ends.
     Whole(Vec<SoldCard>),
-    /// The cards together lose value until they are worth `kept`, but at most `refund`.
+    /// The cards of each line together lose this much of their value.
     Amount {
         cards: Vec<SoldCard>,
-        kept: i64,
-        refund: i64,
+        amounts: HashMap<Sku, i64>,
     },
 }
 
@@ -86,25 +85,17 @@ fn owed(order: &OrderAggregate, change: &Change) -> Option<Owed> {
     if !order.priced.has_digital_goods() {
         return None;
     }
-    if let Change::Refunded {
-        lines,
-        refund,
-        seller,
-        ..
-    } = change
+    if let Change::Refunded { lines, .. } = change
         && lines.is_empty()
     {
-        // An amount counts against the other goods of its sub-order first.
-        let sub_order = order.of_part(seller.as_ref());
-        let order = sub_order.as_ref().unwrap_or(order);
-        let cards = cards_of(order, |_, line| 0..unrefunded(line));
-        let kept = order.priced.total().amount() - order.state.refunded - refund;
-        let value: i64 = cards.iter().map(|card| card.balance.amount()).sum();
-        return (value > kept).then_some(Owed::Amount {
-            cards,
-            kept,
-            refund: *refund,
+        let rows = change.breakdown()?.rows.iter().filter(|row| row.amount > 0);
+        let amounts: HashMap<Sku, i64> = rows
+            .filter_map(|row| Some((row.sku.clone()?, row.amount)))
+            .collect();
+        let cards = cards_of(order, |_, line| {
+            0..u32::from(amounts.contains_key(&line.sku)) * unrefunded(line)
         });
+        return (!cards.is_empty()).then_some(Owed::Amount { cards, amounts });
     }
     let mut after = order.state.clone();
     after.apply(change, order.placed_at);
@@ -137,27 +128,29 @@ pub(crate) async fn book_refund(
         .map(|(id, refunded, withheld)| (id, (refunded, withheld)))
         .collect();
     let state = |id: &String| known.get(id).copied().unwrap_or_default();
-    let value = |(card, id): (&SoldCard, &String)| card.balance.amount() - state(id).0;
-    let value: i64 = cards.iter().zip(&ids).map(value).sum();
-    let due = match &owed {
-        Owed::Whole(_) => value,
-        Owed::Amount { kept, refund, .. } => (value - kept).clamp(0, *refund),
-    };
-    let mut missing = due;
+    // For each line: what its cards are worth, or else what they lose.
+    let mut due: HashMap<&Sku, i64> = HashMap::new();
+    for (card, id) in cards.iter().zip(&ids) {
+        *due.entry(&card.sku).or_default() += card.balance.amount() - state(id).0;
+    }
+    if let Owed::Amount { amounts, .. } = &owed {
+        for (sku, due) in &mut due {
+            *due = amounts[*sku].min(*due);
+        }
+    }
+    let mut missing = due.clone();
     let mut booked = vec![0; cards.len()];
     let mut claimed = Vec::new();
-    let mut lacking = None;
     for (at, (card, id)) in cards.iter().zip(&ids).enumerate().rev() {
         let (refunded, withheld) = state(id);
-        let most = card.balance.amount().min(refunded + due);
-        booked[at] = (withheld.min(most) - refunded).clamp(0, missing);
-        missing -= booked[at];
-        if withheld < most {
-            lacking = Some(card.sku.clone());
-        }
+        let most = card.balance.amount().min(refunded + due[&card.sku]);
+        let missing = missing.entry(&card.sku).or_default();
+        booked[at] = (withheld.min(most) - refunded).clamp(0, *missing);
+        *missing -= booked[at];
         claimed.push((card.clone(), id.clone(), most));
     }
-    if let Some(sku) = lacking.filter(|_| missing > 0) {
+    if let Some(card) = cards.iter().find(|card| missing[&card.sku] > 0) {
+        let sku = card.sku.clone();
         return Ok(Err(Claim {
             sku,
             cards: claimed,

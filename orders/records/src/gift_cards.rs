@@ -189,22 +189,59 @@ pub async fn set_blocked(
     id: &Id,
     is_blocked: bool,
 ) -> Result<(), DatabaseError> {
-    let change = match is_blocked {
-        true => {
-            "insert into setting (kind, id, value) values ('blocked_card', $1, jsonb_build_object('id', $1::text)) on conflict do nothing"
-        }
-        false => "delete from setting where kind = 'blocked_card' and id = $1",
+    change_block(sql, id, is_blocked, Block::Lasting).await
+}
+
+/// Blocks a sold card while its order lacks money, or ends that block. A lasting one stays.
+pub async fn set_suspended(
+    sql: &Connections,
+    id: &Id,
+    order: OrderId,
+    is_suspended: bool,
+) -> Result<(), DatabaseError> {
+    change_block(sql, id, is_suspended, Block::UntilPaid(order)).await
+}
+
+#[derive(Clone, Copy)]
+enum Block {
+    Lasting,
+    UntilPaid(OrderId),
+}
+
+async fn change_block(
+    sql: &Connections,
+    id: &Id,
+    is_blocked: bool,
+    block: Block,
+) -> Result<(), DatabaseError> {
+    let change = match (block, is_blocked) {
+        (Block::Lasting, true) => sqlx::query(
+            "with ended as (update gift_card set suspended_by = null where id = $1 and suspended_by is not null)
+             insert into setting (kind, id, value) values ('blocked_card', $1, jsonb_build_object('id', $1::text)) on conflict do nothing",
+        )
+        .bind(id.as_str()),
+        (Block::Lasting, false) => sqlx::query(
+            "with ended as (update gift_card set suspended_by = null where id = $1 and suspended_by is not null)
+             delete from setting where kind = 'blocked_card' and id = $1",
+        )
+        .bind(id.as_str()),
+        (Block::UntilPaid(order), true) => sqlx::query(
+            "with blocked as (insert into setting (kind, id, value) values ('blocked_card', $1, jsonb_build_object('id', $1::text))
+                              on conflict do nothing returning id)
+             update gift_card set suspended_by = $2 where id = (select id from blocked)",
+        )
+        .bind(id.as_str())
+        .bind(order.uuid()),
+        (Block::UntilPaid(_), false) => sqlx::query(
+            "with ended as (update gift_card set suspended_by = null where id = $1 and suspended_by is not null returning id)
+             delete from setting where kind = 'blocked_card' and id = (select id from ended)",
+        )
+        .bind(id.as_str()),
     };
     within(async {
         let mut sql = sql.acquire().await?;
         let mut transaction = sql.begin().await?;
-        if sqlx::query(change)
-            .bind(id.as_str())
-            .execute(&mut *transaction)
-            .await?
-            .rows_affected()
-            > 0
-        {
+        if change.execute(&mut *transaction).await?.rows_affected() > 0 {
             let [before, after] =
                 [!is_blocked, is_blocked].map(|is_blocked| json!({"is_blocked": is_blocked}));
             record_change(

@@ -50,7 +50,7 @@ pub use bulk_actions::{BatchItem, Claim, NewBatch};
 pub use columns::NewOrder;
 pub use command::{
     Change as OrderChange, Command as OrderCommand, Covers, HOLD_TAG, REPEAT_TAG,
-    Refund as WantedRefund, Refused,
+    Refund as WantedRefund, Refused, Terms as RefundTerms,
 };
 pub(crate) use effect::{EffectBody, Plan, SECOND_SALE, StockDetail, receipt_id, spread};
 pub use gift_cards::{Card, EnteredCard};

@@ -29,6 +29,24 @@ pub(crate) async fn want(sql: &mut PgConnection, orders: &[OrderId]) -> Result<(
     sqlx::query(want).bind(ids).execute(sql).await.map(drop)
 }
 
+/// Makes the digital goods of an order follow its money, which has left or come back.
+pub(crate) async fn want_again(sql: &mut PgConnection, order: OrderId) -> sqlx::Result<()> {
+    let want =
+        sqlx::query("update provision set done_at = null, due_at = now() where order_id = $1");
+    want.bind(order.uuid()).execute(sql).await.map(drop)
+}
+
+/// The same for every order that lacks money or has a suspended card. An older version, which suspends
+/// nothing, may have seen their last change.
+pub async fn want_suspended(sql: &Connections) -> Result<(), DatabaseError> {
+    let want = sqlx::query(
+        "update provision set done_at = null, due_at = now() where done_at is not null and order_id in (
+             select order_id from awaited_payment where missing > 0
+             union all select suspended_by from gift_card where suspended_by is not null)",
+    );
+    within(want.execute(sql)).await.map(drop)
+}
+
 /// Frees the keys of a cancelled order. After PostgreSQL went back in time, an unpaid one can have some.
 pub(crate) async fn want_keys_back(sql: &mut PgConnection, order: OrderId) -> sqlx::Result<()> {
     let want = sqlx::query(

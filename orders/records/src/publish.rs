@@ -72,7 +72,7 @@ pub(crate) fn event_of(
                 is_complete,
             })
         }
-        Change::Cancelled { refund } => OrderEvent::Cancelled(OrderCancelled {
+        Change::Cancelled { refund, .. } => OrderEvent::Cancelled(OrderCancelled {
             order_id: id,
             lines: state
                 .lines

@@ -81,11 +81,11 @@ fn commission(kept: i64, terms: Commission) -> (i64, i64) {
     (net, sub_order_of(net, terms.tax_ppm))
 }
 
-/// Returns what the shop keeps of the payment and of gift cards, which get their refunds first. Too
+/// Returns what the shop keeps of the payment and of gift cards. Too
 /// much money that waits to go back is not the shop's.
 fn received(priced: &Priced, state: &OrderState) -> (i64, i64) {
     let quote = &priced.quote;
-    let cards = (quote.total - quote.to_pay - state.refunded).max(0);
+    let cards = state.account.on_cards();
     let payment = match &state.bill {
         Some(_) => state.account.received() - state.account.excess(state.refunded),
         None => quote.total - state.refunded - cards,

@@ -11,11 +11,14 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
+mod breakdown;
+mod charges;
 mod digital;
 mod locations;
 mod payment;
 mod pick_up;
 mod refunds;
+mod released_refunds;
 mod sub_orders;
 #[cfg(test)]
 mod tests;
@@ -23,7 +26,7 @@ mod tracking;
 mod withdrawal;
 
 use catalog_api::Supply;
-use orders_api::{LineUnits, NO_SHIPPING, OrderStatus};
+use orders_api::{LineUnits, NO_SHIPPING, OrderStatus, RefundBreakdown};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use orders_pricing::Priced;
 use storefront_types::{Money, SellerId, Sku};
@@ -56,6 +59,9 @@ pub struct LineState {
     refunded_unshipped: u32,
     /// Those of them that a return request expected when they were refunded.
     refunded_expected: u32,
+    /// Unrefunded units whose price staff have lowered by `reduction` in all, in minor units.
+    reduced: u32,
+    reduction: i64,
     pub supply: Supply,
     /// Gift cards that cannot come back, because they have paid for other orders.
     pub used: u32,
@@ -125,18 +131,16 @@ pub struct OrderState {
     pub is_cancelled: bool,
     /// The price that the shopper accepted.
     total: Money,
-    /// The price of shipping with tax, in minor units.
-    shipping: i64,
-    /// The same for the payment method.
-    fee: i64,
+    pub charges: Vec<charges::Charge>,
+    /// That of the latest change. Empty if it has refunded nothing.
+    pub(crate) last_refund: RefundBreakdown,
     /// Gift cards paid everything, or the order was free.
     is_settled: bool,
     /// The sum of all refunds, in minor units.
     pub refunded: i64,
     /// See [`Covers`](crate::Covers).
     refunded_shipping: Vec<Option<SellerId>>,
-    /// An earlier release has refunded an amount. Its credit note spread that over all goods of the
-    /// order, so the later ones must do the same.
+    /// A release up to `dbca8713` has refunded an amount, and spread it over all goods of the order.
     pub has_proportional_reduction: bool,
     pub(crate) account: Account,
     pub tags: Vec<String>,
@@ -165,6 +169,8 @@ impl OrderState {
             refunded: 0,
             refunded_unshipped: 0,
             refunded_expected: 0,
+            reduced: 0,
+            reduction: 0,
             supply: line.supply,
             used: 0,
         };
@@ -179,8 +185,8 @@ impl OrderState {
             was_paid: false,
             is_cancelled: false,
             total: priced.total(),
-            shipping: quote.shipping.total,
-            fee: quote.pay_later.as_ref().map_or(0, |later| later.total),
+            charges: charges::of(priced),
+            last_refund: RefundBreakdown::default(),
             is_settled: quote.to_pay == 0,
             refunded: 0,
             refunded_shipping: Vec::new(),
@@ -375,9 +381,14 @@ impl OrderState {
                     lines: lines.clone(),
                     refund: 0,
                     covers: None,
+                    breakdown: None,
                 };
                 self.with_refund(change, already_refunded)
             }
+            Command::OnTerms { terms, command } => match self.decide(command)? {
+                Some(change) => self.on_terms(change, terms)?,
+                None => return Ok(None),
+            },
             Command::Refund(Refund::Lines(lines)) => {
                 self.check("refund")?;
                 self.check_units(
@@ -388,7 +399,12 @@ impl OrderState {
             }
             Command::Refund(Refund::Amount(amount)) => {
                 self.check("refund")?;
-                self.refund_amount(*amount)?
+                self.refund_amount(self.usual_payer()?, *amount)?
+            }
+            Command::Refund(Refund::Reduction { lines, amount }) => {
+                self.check("refund")?;
+                let (seller, amounts) = self.spread_over(lines, *amount)?;
+                self.reduction(seller, lines.clone(), amounts)
             }
             Command::RequestReturn {
                 lines,
@@ -469,12 +485,16 @@ impl OrderState {
             .iter()
             .all(|line| line.shipped == 0 && is_named(line));
         let change = if is_end {
-            Change::Cancelled { refund: 0 }
+            Change::Cancelled {
+                refund: 0,
+                breakdown: None,
+            }
         } else {
             Change::CancelledInPart {
                 lines,
                 refund: 0,
                 covers: None,
+                breakdown: None,
             }
         };
         self.with_refund(change, &[])
@@ -562,7 +582,7 @@ impl OrderState {
 
     /// Applies a change. Changes come in the order in which they were decided.
     pub fn apply(&mut self, change: &Change, at: OffsetDateTime) {
-        let before = (change.refund() > 0 && !self.sub_orders.is_empty()).then(|| self.clone());
+        let before = (change.refund() > 0 && change.breakdown().is_none()).then(|| self.clone());
         let lines = self.lines.clone();
         self.version += 1;
         self.refunded += change.refund();
@@ -665,9 +685,12 @@ impl OrderState {
         }
         self.lines.iter_mut().for_each(LineState::settle);
         self.track_refunded_returns(&lines);
-        if let Some(before) = before {
-            self.count_refund(&before, change);
-        }
+        let breakdown = match before {
+            Some(before) => before.released_breakdown(self, change),
+            None => change.breakdown().cloned().unwrap_or_default(),
+        };
+        self.book(breakdown);
+        self.track_reductions(&lines, change);
     }
 
     fn each(&mut self, units: &[Units], change: impl Fn(&mut LineState, u32)) {

@@ -91,6 +91,9 @@ pub enum TransitionError {
     /// Repeat the command.
     #[error("the inventory has not withheld the balance of the refunded gift cards")]
     NotWithheld(Claim),
+    /// Read the provider's refunds, and repeat the command.
+    #[error("the payment provider may have refunded what would go to a gift card")]
+    ProviderUnread,
     /// Repeat the command.
     #[error("the move took too long, and its units are free again")]
     MoveExpired,
@@ -147,7 +150,7 @@ impl StateStore {
         request: &TransitionRequest,
         uncovered: &[UnitsAt],
     ) -> Decided<OrderAggregate> {
-        let claim = match self.try_transition(request, uncovered).await {
+        let claim = match self.try_transition(request, uncovered, false).await {
             Err(TransitionError::NotWithheld(claim)) => claim,
             decided => return decided,
         };
@@ -172,7 +175,7 @@ impl StateStore {
             tracing::warn!(%error, %order, "the balance of a gift card is not withheld");
             return Err(TransitionError::NotWithheld(claim));
         }
-        let decided = self.try_transition(request, uncovered).await;
+        let decided = self.try_transition(request, uncovered, false).await;
         if let Err(error) = claim.end(balances).await {
             tracing::info!(%error, %order, "a gift card gets back later what was not refunded");
         }
@@ -185,14 +188,16 @@ impl StateStore {
         }
     }
 
-    async fn try_transition(
+    /// With `can_read_provider`, it refunds nothing to a gift card that shares the order with a capture.
+    pub(crate) async fn try_transition(
         &self,
         request: &TransitionRequest,
         uncovered: &[UnitsAt],
+        can_read_provider: bool,
     ) -> Decided<OrderAggregate> {
         let decided = within(async {
             let mut transaction = self.sql.begin().await?;
-            let decided = decide(&mut transaction, request, uncovered).await?;
+            let decided = decide(&mut transaction, request, uncovered, can_read_provider).await?;
             // A commit also releases the lock of an order that did not change.
             transaction.commit().await?;
             Ok(decided)
@@ -480,6 +485,7 @@ async fn decide(
     sql: &mut PgConnection,
     request: &TransitionRequest,
     uncovered: &[UnitsAt],
+    can_read_provider: bool,
 ) -> Result<Decided<OrderAggregate>, sqlx::Error> {
     lock(sql, request.order).await?;
     let Some(mut aggregate) = aggregate::read(sql, request.order).await? else {
@@ -489,6 +495,10 @@ async fn decide(
         Err(refused) => Ok(Err(refused)),
         Ok(None) => Ok(Ok(aggregate)),
         Ok(Some(change)) => {
+            let to_cards = change.breakdown().map_or(0, |refund| refund.to_gift_cards);
+            if can_read_provider && to_cards > 0 && aggregate.is_captured() {
+                return Ok(Err(TransitionError::ProviderUnread));
+            }
             if let Err(claim) = book_refund(sql, &aggregate, &change).await? {
                 return Ok(Err(TransitionError::NotWithheld(claim)));
             }
@@ -544,6 +554,7 @@ async fn record_steps(
     withdrawal: Option<(u32, &Statement)>,
 ) -> Result<(), sqlx::Error> {
     let balance = aggregate.state.balance();
+    let was_suspended = aggregate.state.is_suspended();
     let changes = aggregate.state.steps(change.clone());
     for (nth, change) in (1..).zip(&changes) {
         let is_last = nth == changes.len();
@@ -571,6 +582,9 @@ async fn record_steps(
     // Most card orders never have a balance, and need no statement.
     if balance != 0 || aggregate.state.balance() != 0 {
         unpaid::follow(sql, aggregate).await?;
+    }
+    if aggregate.priced.has_digital_goods() && aggregate.state.is_suspended() != was_suspended {
+        provision::want_again(sql, aggregate.id).await?;
     }
     sub_order_store::follow(sql, aggregate).await?;
     booking::follow(sql, aggregate).await

@@ -26,7 +26,7 @@ pub struct Digital {
     pub links: OrderLinks,
 }
 
-/// The units of a line that the shopper has.
+/// The units of a line that the shopper has, and has paid for.
 struct Owned<'a> {
     sku: &'a Sku,
     supply: Supply,
@@ -36,9 +36,10 @@ struct Owned<'a> {
 
 fn owned(order: &OrderAggregate) -> impl Iterator<Item = Owned<'_>> {
     let quote = &order.priced.quote;
+    let is_paid = order.state.has_money() && !order.state.is_suspended();
     let lines = quote.lines.iter().zip(&order.state.lines);
     lines
-        .filter(|(line, _)| line.supply.is_digital())
+        .filter(move |(line, _)| is_paid && line.supply.is_digital())
         .map(|(line, state)| Owned {
             sku: &line.sku,
             supply: line.supply,
@@ -57,7 +58,7 @@ impl Digital {
     /// What the shopper of an order can use now. Needs PostgreSQL only for orders with digital goods.
     pub async fn goods(&self, order: &OrderAggregate) -> Result<Vec<DigitalGood>, DatabaseError> {
         let mut goods = Vec::new();
-        for owned in owned(order).filter(|_| order.state.has_money()) {
+        for owned in owned(order) {
             let mut good = DigitalGood {
                 sku: owned.sku.clone(),
                 download: None,

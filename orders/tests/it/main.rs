@@ -51,6 +51,7 @@ mod queries;
 mod query_bugs;
 mod queues;
 mod quotes;
+mod refund_amounts;
 mod refunded_cards;
 mod refunds;
 mod registering;

@@ -2,9 +2,11 @@
 //!
 //! Amounts are in minor units. Article 226 of Directive 2006/112/EC lists what an invoice needs.
 
+use std::collections::BTreeMap;
+
 use catalog_api::Supply;
-use orders_api::NO_SHIPPING;
-use orders_pricing::{Priced, refund};
+use orders_api::{NO_SHIPPING, RefundItem, RefundRow};
+use orders_pricing::refund;
 use orders_records::{Credit, OrderAggregate, OrderState};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, SellerId, Sku};
@@ -145,7 +147,7 @@ pub(crate) enum What {
     },
     /// For the payment method.
     Fee,
-    /// The merchant gave money back without goods.
+    /// Amounts that the merchant gave back, if no row of goods has them.
     Reduction,
     /// An earlier credit note has this part.
     CreditedBefore,
@@ -312,15 +314,19 @@ impl Content {
                 shipping.tax,
             ));
         }
-        if let Some(later) = quote.pay_later.as_ref().filter(|later| later.total > 0) {
+        let charges = || state.charges.iter();
+        let has_fee =
+            charges().any(|charge| charge.item == RefundItem::Fee && charge.left.amount > 0);
+        if let Some(later) = quote.pay_later.as_ref().filter(|_| has_fee) {
             rows.push(service(What::Fee, later.total, later.tax));
         }
-        let credited = credited(priced, state);
-        let taxes = less(paid(priced), credited.taxes);
-        if credited.reduction > 0 {
-            let (total, tax) = beyond(&rows, &taxes);
+        let taxes =
+            by_rate(charges().map(|charge| (charge.ppm, charge.left.amount, charge.left.tax)));
+        let (total, tax) = beyond(&rows, &taxes);
+        if total != 0 {
             rows.push(service(What::Reduction, total, tax));
         }
+        let sold_cards = charges().filter(|charge| charge.is_gift_card);
         let new = Self::new(order, issuer, rows, taxes);
         let unpaid = quote.pay_later.as_ref().filter(|_| new.paid_at.is_none());
         Self {
@@ -328,80 +334,62 @@ impl Content {
             total: quote.total - state.refunded,
             // Gift cards get their money back first.
             by_gift_card: (quote.total - quote.to_pay - state.refunded).max(0),
-            for_gift_cards: new.for_gift_cards - credited.on_gift_cards,
+            for_gift_cards: sold_cards
+                .map(|charge| charge.left.amount - charge.left.tax)
+                .sum(),
             terms: unpaid.map(|later| later.text.clone()).unwrap_or_default(),
             ..new
         }
     }
 
-    /// The credit note of one refund.
+    /// The credit note of one refund. It has the amounts as they were decided.
     pub(super) fn credit_note(order: &OrderAggregate, credit: &Credit, issuer: &Issuer) -> Self {
-        let quote = &order.priced.quote;
-        let before = &credit.before;
-        let after = &credit.after;
-        let earlier = credited(&order.priced, before);
-        let now = credited(&order.priced, after);
-        let taxes = less(now.taxes, earlier.taxes);
-        let mut rows = Vec::new();
-        let row = |what, quantity, total: i64, tax: i64, ppm| Row {
-            what,
-            quantity,
-            unit_price: None,
-            discount: 0,
-            net: total - tax,
-            tax,
-            ppm,
-        };
-        let units = before.lines.iter().zip(&after.lines);
-        for ((line, title), (before, after)) in quote.lines.iter().zip(&issuer.titles).zip(units) {
-            let units = after.refunded - before.refunded;
-            if units > 0 {
-                let part =
-                    |amount| refund(amount, line.quantity, before.refunded, units).unwrap_or(0);
-                let what = What::Goods {
+        let lines = || order.priced.quote.lines.iter().zip(&issuer.titles);
+        let row = |(row, ppm): (RefundRow, Option<u32>)| {
+            let line = lines().find(|(line, _)| row.sku.as_ref() == Some(&line.sku));
+            let what = match line {
+                _ if row.amount < 0 => What::CreditedBefore,
+                Some((line, title)) => What::Goods {
                     sku: line.sku.clone(),
                     title: title.clone(),
-                };
-                let ppm = Some(line.tax_ppm);
-                rows.push(row(
-                    what,
-                    Some(units),
-                    part(line.total),
-                    part(line.tax),
-                    ppm,
-                ));
-            }
-        }
-        let only_rate = match &quote.taxes[..] {
-            [only] => Some(only.ppm),
-            _ => None,
-        };
-        let shipping = &quote.shipping;
-        if after.is_shipping_refunded() && !before.is_shipping_refunded() && shipping.total > 0 {
-            let name = order.priced.only_method_name();
-            let what = What::Shipping { name };
-            rows.push(row(what, None, shipping.total, shipping.tax, only_rate));
-        }
-        if after.is_refunded_whole()
-            && !before.is_refunded_whole()
-            && let Some(later) = quote.pay_later.as_ref().filter(|later| later.total > 0)
-        {
-            rows.push(row(What::Fee, None, later.total, later.tax, only_rate));
-        }
-        let (total, tax) = beyond(&rows, &taxes);
-        if total != 0 || tax != 0 {
-            let what = match total > 0 {
-                true => What::Reduction,
-                false => What::CreditedBefore,
+                },
+                None if row.item == RefundItem::Fee => What::Fee,
+                None => What::Shipping {
+                    name: order.priced.only_method_name(),
+                },
             };
-            rows.push(row(what, None, total, tax, only_rate));
-        }
-        let new = Self::new(order, issuer, rows, taxes);
-        Self {
-            for_gift_cards: new.for_gift_cards + now.on_gift_cards - earlier.on_gift_cards,
-            ..new
-        }
+            Row {
+                what,
+                quantity: Some(row.quantity).filter(|units| *units > 0),
+                unit_price: None,
+                discount: 0,
+                net: row.amount - row.tax,
+                tax: row.tax,
+                ppm,
+            }
+        };
+        let refund = credit.breakdown();
+        let rows = refund.items().into_iter().map(row).collect();
+        let taxes = by_rate(
+            refund
+                .rows
+                .iter()
+                .map(|row| (row.tax_ppm, row.amount, row.tax)),
+        );
+        Self::new(order, issuer, rows, taxes)
     }
+}
+
+/// Adds up rates, amounts with tax, and their taxes.
+fn by_rate(parts: impl Iterator<Item = (u32, i64, i64)>) -> Vec<Taxed> {
+    let mut rates: BTreeMap<u32, Taxed> = BTreeMap::new();
+    for (ppm, amount, tax) in parts {
+        let sum = rates.entry(ppm).or_default();
+        sum.ppm = ppm;
+        sum.net += amount - tax;
+        sum.tax += tax;
+    }
+    rates.into_values().collect()
 }
 
 /// The total and the tax that `taxes` have beyond the rows.
@@ -413,122 +401,6 @@ fn beyond(rows: &[Row], taxes: &[Taxed]) -> (i64, i64) {
     (net + tax, tax)
 }
 
-/// Subtracts amounts with the same rates.
-fn less(all: Vec<Taxed>, part: Vec<Taxed>) -> Vec<Taxed> {
-    let rest = |(all, part): (Taxed, Taxed)| Taxed {
-        ppm: all.ppm,
-        net: all.net - part.net,
-        tax: all.tax - part.tax,
-    };
-    all.into_iter().zip(part).map(rest).collect()
-}
-
-fn gross(rows: &[Taxed]) -> i64 {
-    rows.iter().map(|row| row.net + row.tax).sum()
-}
-
-/// Everything that the order cost, for each tax rate.
-fn paid(priced: &Priced) -> Vec<Taxed> {
-    let net = |base: i64, tax: i64| match priced.tax_included {
-        true => base - tax,
-        false => base,
-    };
-    let taxes = priced.quote.taxes.iter();
-    taxes
-        .map(|row| Taxed {
-            ppm: row.ppm,
-            net: net(row.base, row.tax),
-            tax: row.tax,
-        })
-        .collect()
-}
-
-/// The price of the first `units` of each line, for each tax rate.
-fn of_units(priced: &Priced, units: impl Fn(usize) -> u32) -> Vec<Taxed> {
-    let of_rate = |ppm: u32| {
-        let mut row = Taxed {
-            ppm,
-            ..Taxed::default()
-        };
-        let lines = priced.quote.lines.iter().enumerate();
-        for (at, line) in lines.filter(|(_, line)| line.tax_ppm == ppm) {
-            let part = |amount: i64| refund(amount, line.quantity, 0, units(at)).unwrap_or(0);
-            row.net += part(line.total) - part(line.tax);
-            row.tax += part(line.tax);
-        }
-        row
-    };
-    priced
-        .quote
-        .taxes
-        .iter()
-        .map(|row| of_rate(row.ppm))
-        .collect()
-}
-
-/// Adds `amount` to the rows, divided like `weights`.
-fn add_like(rows: &mut [Taxed], amount: i64, weights: &[Taxed]) {
-    let whole = gross(weights);
-    let mut below = 0;
-    let mut given = 0;
-    for (row, weight) in rows.iter_mut().zip(weights) {
-        below += weight.net + weight.tax;
-        let sum = share(amount, below, whole);
-        let tax = share(amount, weight.tax, whole);
-        row.net += sum - given - tax;
-        row.tax += tax;
-        given = sum;
-    }
-}
-
-/// Everything that went back so far.
-struct Credited {
-    /// For each tax rate. They add up to the sum of all refunds.
-    taxes: Vec<Taxed>,
-    /// The part that staff chose, beyond the price of refunded units.
-    reduction: i64,
-    /// The part of the reduction that lowers the value of sold gift cards.
-    on_gift_cards: i64,
-}
-
-/// A reduction lowers the price of what the shopper keeps, in proportion. Gift cards come last, as
-/// they do for their balances.
-fn credited(priced: &Priced, state: &OrderState) -> Credited {
-    let quote = &priced.quote;
-    let rates = paid(priced);
-    let mut taxes = of_units(priced, |at| state.lines[at].refunded);
-    if state.is_refunded_whole() {
-        taxes.clone_from(&rates);
-    } else if state.is_shipping_refunded() {
-        let goods = of_units(priced, |at| state.lines[at].ordered);
-        add_like(
-            &mut taxes,
-            quote.shipping.total,
-            &less(rates.clone(), goods),
-        );
-    }
-    let reduction = state.refunded - gross(&taxes);
-    let mut on_gift_cards = 0;
-    if state.has_proportional_reduction {
-        add_like(&mut taxes, reduction, &rates);
-    } else {
-        let is_card = |at: usize| u32::from(quote.lines[at].supply == Supply::GiftCard);
-        let cards = less(
-            of_units(priced, |at| is_card(at) * state.lines[at].ordered),
-            of_units(priced, |at| is_card(at) * state.lines[at].refunded),
-        );
-        let goods = less(less(rates, taxes.clone()), cards.clone());
-        on_gift_cards = (reduction - gross(&goods)).max(0);
-        add_like(&mut taxes, reduction - on_gift_cards, &goods);
-        add_like(&mut taxes, on_gift_cards, &cards);
-    }
-    Credited {
-        taxes,
-        reduction,
-        on_gift_cards,
-    }
-}
-
 /// `amount * part / whole`, rounded half up.
 fn share(amount: i64, part: i64, whole: i64) -> i64 {
     let whole = i128::from(whole.max(1));
@@ -538,87 +410,7 @@ fn share(amount: i64, part: i64, whole: i64) -> i64 {
 
 #[cfg(test)]
 mod tests {
-    use std::sync::LazyLock;
-
-    use proptest::prelude::*;
-
     use super::*;
-    use orders_records::{Covers, OrderChange, testing::accepted};
-
-    /// A new shop takes long to make.
-    static ORDER: LazyLock<Priced> =
-        LazyLock::new(|| accepted(1, &[("a", 3, 333), ("b", 2, 999)]).priced);
-
-    proptest! {
-        /// Credit notes over any amounts add up to the refunds, and all of them together to the
-        /// invoice.
-        #[test]
-        fn the_taxes_of_credit_notes_add_up(amounts in prop::collection::vec(1_i64..900, 0..4), tax_included: bool, is_old: bool) {
-            let mut priced = ORDER.clone();
-            priced.tax_included = tax_included;
-            priced.quote.lines[0].tax_ppm = 70_000;
-            priced.quote.lines[0].tax = 65;
-            priced.quote.lines[1].tax_ppm = 190_000;
-            priced.quote.lines[1].tax = 319;
-            let base = |line: usize| priced.quote.lines[line].total - if tax_included { 0 } else { priced.quote.lines[line].tax };
-            priced.quote.taxes = [(0, 70_000, 65), (1, 190_000, 319)]
-                .map(|(line, ppm, tax)| orders_pricing::Tax { ppm, base: base(line), tax })
-                .to_vec();
-            let mut state = OrderState::placed(&priced);
-            for refund in amounts.into_iter().filter(|amount| amount * 4 < priced.quote.total) {
-                state.apply(&OrderChange::Refunded { lines: Vec::new(), refund, seller: None, covers: (!is_old).then(Covers::default) }, OffsetDateTime::UNIX_EPOCH);
-                let rows = credited(&priced, &state).taxes;
-                prop_assert_eq!(gross(&rows), state.refunded);
-                prop_assert!(rows.iter().all(|row| row.net >= 0 && row.tax >= 0));
-            }
-            let refund = priced.quote.total - state.refunded;
-            state.apply(&OrderChange::Cancelled { refund }, OffsetDateTime::UNIX_EPOCH);
-            prop_assert_eq!(credited(&priced, &state).taxes, paid(&priced));
-        }
-    }
-
-    #[test]
-    fn a_reduction_has_the_tax_of_what_the_shopper_keeps_and_reaches_gift_cards_last() {
-        let lines = [("book", 1, 2_140), ("card", 1, 5_000), ("lamp", 1, 23_800)];
-        let mut priced = accepted(1, &lines).priced;
-        priced.quote.lines[1].supply = Supply::GiftCard;
-        priced.quote.taxes.clear();
-        for (line, (ppm, tax)) in
-            priced
-                .quote
-                .lines
-                .iter_mut()
-                .zip([(70_000, 140), (0, 0), (190_000, 3_800)])
-        {
-            line.tax_ppm = ppm;
-            line.tax = tax;
-            let base = line.total;
-            priced
-                .quote
-                .taxes
-                .push(orders_pricing::Tax { ppm, base, tax });
-        }
-        let mut state = OrderState::placed(&priced);
-        let mut refund = |lines: serde_json::Value, refund: i64| {
-            let change = serde_json::json!({"kind": "refunded", "lines": lines, "refund": refund, "covers": {}});
-            state.apply(
-                &serde_json::from_value(change).unwrap(),
-                OffsetDateTime::UNIX_EPOCH,
-            );
-            let credited = credited(&priced, &state);
-            let taxes: Vec<i64> = credited.taxes.iter().map(|row| row.tax).collect();
-            (taxes, credited.on_gift_cards)
-        };
-        refund(serde_json::json!([{"sku": "lamp", "quantity": 1}]), 23_800);
-        assert_eq!(
-            refund(serde_json::json!([]), 1_070),
-            (vec![70, 0, 3_800], 0)
-        );
-        assert_eq!(
-            refund(serde_json::json!([]), 2_070),
-            (vec![140, 0, 3_800], 1_000)
-        );
-    }
 
     #[test]
     fn net_prices_add_up() {

@@ -236,6 +236,9 @@ pub(super) async fn number_old(sql: &Connections, seller: &str) -> Result<i64, D
                  -- The shop may have no part in an order with sellers, so `issue` numbers these.
                  where not price -> 'quote' ? 'parts' and not exists (select from document known where known.order_id = next.order_id
                                    and known.kind = next.kind and known.version = next.version)
+                     -- A breakdown is compared with its refund first.
+                     and not exists (select from order_transition refund where refund.order_id = next.order_id
+                                     and refund.version = next.version and refund.change ? 'breakdown')
              ), numbered as (
                  insert into document (kind, number, order_id, version, seller, address, taxed_at)
                  select new.kind, last + nth, order_id, new.version, $2, delivery_address, taxed_at

@@ -133,6 +133,9 @@ impl Shown {
         }
         let row = |row: &Row| ShownRow {
             title: match &row.what {
+                What::Goods { title, .. } if row.quantity.is_none() => {
+                    format!("{} ({title})", words.reduction)
+                }
                 What::Goods { title, .. } => title.clone(),
                 What::Shipping { name: None } => words.shipping.to_owned(),
                 What::Shipping { name: Some(name) } => format!("{} ({name})", words.shipping),

@@ -12,7 +12,7 @@ use storefront_types::{Currency, SellerId};
 use time::{Date, OffsetDateTime};
 
 use super::{
-    DocumentError, Documents, QUEUE_TIMEOUT, Titles, commission,
+    Content, DocumentError, Documents, QUEUE_TIMEOUT, Titles, commission,
     numbers::{self, Due, Issued, Kind, Place},
     of_sellers, print,
     shown::Shown,
@@ -23,13 +23,31 @@ use super::{
 const POLL_INTERVAL: Duration = Duration::from_secs(5);
 
 impl Documents {
+    /// The document of each seller who has a share in this sale or refund.
+    pub(super) async fn contents_of_sellers(
+        &self,
+        order: &OrderAggregate,
+        due: &Due,
+        titles: &Titles,
+    ) -> Vec<(SellerId, Content)> {
+        let mut contents = Vec::new();
+        for sub_order in &order.state.sub_orders {
+            if let Some(seller) = &sub_order.seller
+                && let Some(content) = self.content(order, Some(seller), due, titles).await
+            {
+                contents.push((seller.clone(), content));
+            }
+        }
+        contents
+    }
+
     /// Stores what is due for each seller. It also books an order that gift cards have paid, which
     /// has its money without any change.
     pub(super) async fn prepare_sub_orders(
         &self,
         order: &OrderAggregate,
         due: &Due,
-        titles: &Titles,
+        contents: &[(SellerId, Content)],
     ) -> Result<(), DatabaseError> {
         if order.state.sub_orders.is_empty() {
             return Ok(());
@@ -37,15 +55,8 @@ impl Documents {
         if due.kind == Kind::Invoice && order.priced.quote.to_pay == 0 {
             self.states.book(order.id).await?;
         }
-        for seller in order
-            .state
-            .sub_orders
-            .iter()
-            .filter_map(|sub_order| sub_order.seller.as_ref())
-        {
-            if let Some(content) = self.content(order, Some(seller), due, titles).await {
-                of_sellers::add(&self.sql, seller, due, &order.address, &content).await?;
-            }
+        for (seller, content) in contents {
+            of_sellers::add(&self.sql, seller, due, &order.address, content).await?;
         }
         Ok(())
     }

@@ -34,7 +34,7 @@ use crate::{
 const MAX_ORDERS: usize = 1_000;
 
 /// An order with a long tracking number has 250 bytes.
-const MAX_BATCH_BYTES: usize = 512 * 1024;
+pub(super) const MAX_BATCH_BYTES: usize = 512 * 1024;
 
 #[derive(Debug, Deserialize, ToSchema)]
 pub(crate) struct Batch {
@@ -48,9 +48,9 @@ pub(crate) struct Batch {
 #[derive(Debug, Deserialize, ToSchema)]
 pub(crate) struct Work {
     #[serde(flatten)]
-    action: Action,
+    pub(super) action: Action,
     #[schema(min_items = 1, max_items = 1_000)]
-    items: Vec<Item>,
+    pub(super) items: Vec<Item>,
 }
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -65,6 +65,20 @@ pub(crate) struct OpenQuery {
 fn batch_id(id: &str) -> Result<Uuid, ProblemResponse> {
     id.parse()
         .map_err(|_| invalid_field("id", messages::invalid_batch_id()))
+}
+
+pub(super) fn check_items(items: &[Item]) -> Result<(), ProblemResponse> {
+    if !(1..=MAX_ORDERS).contains(&items.len()) {
+        return Err(invalid_field(
+            "items",
+            messages::invalid_batch_size(messages::Grouped(1_000)),
+        ));
+    }
+    let named: BTreeSet<_> = items.iter().map(|item| (item.id, item.parcel)).collect();
+    if named.len() < items.len() {
+        return Err(invalid_field("items", messages::duplicate_order()));
+    }
+    Ok(())
 }
 
 impl App {
@@ -131,16 +145,7 @@ pub(crate) async fn begin(
         let advice = messages::order_required();
         return Err(invalid_field("items", advice));
     }
-    if !(1..=MAX_ORDERS).contains(&items.len()) {
-        return Err(invalid_field(
-            "items",
-            messages::invalid_batch_size(messages::Grouped(1_000)),
-        ));
-    }
-    let named: BTreeSet<_> = items.iter().map(|item| (item.id, item.parcel)).collect();
-    if named.len() < items.len() {
-        return Err(invalid_field("items", messages::duplicate_order()));
-    }
+    check_items(&items)?;
     let delay_s = delay_s.filter(|_| !matches!(action, Action::Tag { .. }));
     let batch = new_batch(&headers, &action, &items, delay_s.unwrap_or_default())?;
     app.begin_batch(&batch).await

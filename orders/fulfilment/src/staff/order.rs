@@ -6,11 +6,11 @@ use axum::extract::{FromRequestParts, Path, State};
 use http::{HeaderMap, request::Parts};
 use orders_api::{
     AllocateCommand, CancelCommand, Order, OrderBatch, OrderDetail, PayCommand, PlainCommand,
-    RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, messages,
+    RefundWithTerms, ReturnLine, ReturnState, ReturnWithTerms, ShipCommand, TrackCommand, messages,
     paths::admin,
 };
 use orders_http::{Answer, calling_seller, database_failed, failed, no_such_order};
-use orders_records::{OrderCommand, TransitionRequest};
+use orders_records::{OrderCommand, RefundTerms, TransitionRequest};
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, background_context, invalid, missing_permission,
 };
@@ -267,7 +267,7 @@ fn expects(order: &Order, lines: &[ReturnLine]) -> bool {
 
 /// Records that shipped units came back, refunds them, and returns them to stock if the shop can
 /// sell them again.
-#[utoipa::path(post, path = admin::RETURN, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = ReturnCommand,
+#[utoipa::path(post, path = admin::RETURN, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = ReturnWithTerms,
     params(("id" = OrderId, Path), IfMatch, ("Idempotency-Key" = inline(IdempotencyKey), Header)),
     responses((status = 200, body = OrderDetail), (status = 409, body = Problem), (status = 422, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn take_back(
@@ -275,8 +275,12 @@ pub(crate) async fn take_back(
     Path(id): Path<String>,
     headers: HeaderMap,
     staff: Staff,
-    StrictJson(body): StrictJson<ReturnCommand>,
+    StrictJson(body): StrictJson<ReturnWithTerms>,
 ) -> Answer {
+    let terms = commands::terms(body.refund_shipping, body.deduction)?;
+    if terms != RefundTerms::default() {
+        staff.require(Permission::Refunds)?;
+    }
     // A return also refunds. The shopper's request allows this, and otherwise the colleague must.
     if !staff.has(Permission::Refunds) && !expects(&app.detail(&id).await?.order, &body.lines) {
         return Err(missing_permission(Permission::Refunds));
@@ -285,13 +289,13 @@ pub(crate) async fn take_back(
         &id,
         &headers,
         body.reason.as_deref(),
-        commands::take_back(body.lines, &body.already_refunded)?,
+        commands::take_back(body.lines, &body.already_refunded)?.on_terms(terms),
     )?)
     .await
 }
 
 /// Refunds a part of the order. `goods` says whether the goods came back.
-#[utoipa::path(post, path = admin::REFUND, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = RefundCommand,
+#[utoipa::path(post, path = admin::REFUND, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = RefundWithTerms,
     params(("id" = OrderId, Path), IfMatch, ("Idempotency-Key" = inline(IdempotencyKey), Header), Delay),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn refund(
@@ -299,7 +303,7 @@ pub(crate) async fn refund(
     Path(id): Path<String>,
     headers: HeaderMap,
     Delay { delay_s }: Delay,
-    StrictJson(body): StrictJson<RefundCommand>,
+    StrictJson(body): StrictJson<RefundWithTerms>,
 ) -> Answer {
     if let Some(delay_s) = own_delay(delay_s) {
         return app

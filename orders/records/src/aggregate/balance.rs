@@ -7,7 +7,7 @@ use orders_pricing::gift_card_of;
 use serde::Deserialize;
 use storefront_types::Money;
 
-use super::{EffectRow, OrderAggregate};
+use super::{Credit, EffectRow, OrderAggregate};
 use crate::{
     command::PROVIDER_ACTOR,
     effect::{EffectBody, Offset},
@@ -36,6 +36,32 @@ struct AtProvider {
 impl OrderAggregate {
     pub(crate) const fn has_provider(&self) -> bool {
         self.payment.is_some()
+    }
+
+    pub(crate) fn is_captured(&self) -> bool {
+        let mut payment = self.payment.iter();
+        payment.any(|payment| payment.state == PaymentPhase::Captured)
+    }
+
+    /// What went back in the provider's dashboard, and no refund of the shop offsets. A refund decides
+    /// its offset a moment before its effect has it, and its effect can find a later one.
+    fn unmatched(&self) -> i64 {
+        let matched = |credit: &Credit| {
+            let effects = self.effects.iter();
+            let own = effects.filter(|effect| effect.version == credit.version);
+            let offsets = own.map(|effect| match &effect.body {
+                EffectBody::Refund {
+                    amount,
+                    offset: Some(Offset::AtProvider),
+                    ..
+                } => amount.amount(),
+                _ => 0,
+            });
+            credit.breakdown().offset.max(offsets.sum())
+        };
+        let payment = self.payment.as_ref();
+        let refunded = payment.map_or(0, |payment| payment.refunded_at_provider);
+        refunded - self.credits.iter().map(matched).sum::<i64>()
     }
 
     fn at_provider(&self) -> AtProvider {
@@ -77,6 +103,7 @@ impl OrderAggregate {
             return;
         }
         let sums = self.at_provider();
+        self.state.account.unmatched = self.unmatched();
         let account = &mut self.state.account;
         for entry in self
             .history
@@ -104,7 +131,7 @@ impl OrderAggregate {
         let sent: i64 = amounts.filter(|amount| *amount < 0).sum();
         let cards = quote.total - quote.to_pay;
         let paid = cards + provider.captured + received;
-        let refunded = cards.min(self.state.refunded) + provider.refunded - sent;
+        let refunded = self.state.account.to_cards + provider.refunded - sent;
         let owed = self.state.balance();
         let is_open = |effect: &&EffectRow| {
             let is_owed = effect.result == Some(RefundState::ByHand) && owed < 0;

@@ -73,6 +73,8 @@ fn own_change(
     };
     change.set_refund(after.refunded - before.refunded);
     change.set_covers(None);
+    let own = change.breakdown().map(|_| after.last_refund.clone());
+    change.set_breakdown(own.filter(|own| !own.rows.is_empty()));
     Some((change, is_whole))
 }
 
@@ -110,9 +112,8 @@ impl OrderAggregate {
     fn refund(&self, credit: &Credit) -> Refund {
         let mut effects = self.effects.iter();
         let waits = effects.any(|effect| effect.version == credit.version && !effect.is_done);
-        let amount = credit.after.refunded - credit.before.refunded;
         Refund {
-            amount: Money::new(amount, self.priced.quote.currency),
+            amount: Money::new(credit.amount(), self.priced.quote.currency),
             state: match () {
                 () if !credit.after.has_money() => RefundState::NothingTaken,
                 () if waits || self.state.balance() < 0 => RefundState::Pending,

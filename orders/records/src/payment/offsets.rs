@@ -12,7 +12,7 @@ use crate::{
     OrderAggregate, Refused, StateStore, TransitionError,
     aggregate::{self, lock},
     effect::{EffectBody, Offset, allocation_id},
-    unpaid,
+    provision, unpaid,
 };
 
 /// A refund of the order.
@@ -79,6 +79,9 @@ pub(super) async fn apply(
         }
         if is_changed && let Some(order) = aggregate::read(&mut transaction, order).await? {
             unpaid::follow(&mut transaction, &order).await?;
+            if order.priced.has_digital_goods() {
+                provision::want_again(&mut transaction, order.id).await?;
+            }
         }
         transaction.commit().await?;
         let open = rows.iter().filter(|row| row.result.is_none());

@@ -1,7 +1,10 @@
 //! Captures and refunds the payments of recorded orders.
 
+use std::time::Duration;
+
 use orders_api::messages;
 use orders_db::{DatabaseError, within};
+use orders_outbox::UnitsAt;
 use orders_payments::{Captured, PaymentError, PaymentState, Payments, Refund, Refunded, Voided};
 use storefront_types::OrderId;
 use uuid::Uuid;
@@ -10,7 +13,10 @@ use super::{
     offsets,
     store::{Known, PaymentStore, Recorded},
 };
-use crate::StateStore;
+use crate::{OrderAggregate, StateStore, TransitionError, TransitionRequest};
+
+/// Somebody waits for the refund's decision. Without an answer, the provider's webhooks must do.
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -127,6 +133,32 @@ impl Settlement {
             // Somebody has refunded at the provider just now. The next attempt offsets that.
             Refunded::TooMuch { .. } => return Err(SettlementError::TooLittleLeft),
         })
+    }
+
+    /// Like [`StateStore::transition_uncovered`]. Money for a gift card cannot be offset later, so the
+    /// shop first asks what the provider has refunded.
+    pub async fn transition(
+        &self,
+        request: &TransitionRequest,
+        uncovered: &[UnitsAt],
+    ) -> Result<OrderAggregate, TransitionError> {
+        match self.states.try_transition(request, uncovered, true).await {
+            Err(TransitionError::ProviderUnread | TransitionError::NotWithheld(_)) => {}
+            decided => return decided,
+        }
+        // Few commands need this, and the boxes keep the state of the others small.
+        Box::pin(self.try_read_refunds(request.order)).await;
+        Box::pin(self.states.transition_uncovered(request, uncovered)).await
+    }
+
+    /// Like [`Self::read_refunds`], but a provider that is down stops no refund.
+    pub async fn try_read_refunds(&self, order: OrderId) {
+        let error = match tokio::time::timeout(READ_TIMEOUT, self.read_refunds(order)).await {
+            Ok(Ok(())) => return,
+            Ok(Err(error)) => error.to_string(),
+            Err(error) => error.to_string(),
+        };
+        tracing::warn!(%error, %order, "the provider's latest refunds are unknown");
     }
 
     /// Counts refunds that were made at the provider in the balance of their order.

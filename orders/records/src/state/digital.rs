@@ -11,6 +11,11 @@ impl OrderState {
     /// Units of a digital line that the shopper may use. They end with a withdrawal or a refund,
     /// because nothing has to travel back.
     pub fn kept(&self, line: &LineState) -> u32 {
+        let mut charges = self.charges.iter();
+        let own = charges.find(|charge| charge.sku.as_ref() == Some(&line.sku));
+        if own.is_some_and(|charge| charge.price.amount > 0 && charge.left.amount <= 0) {
+            return 0;
+        }
         let refunded = line.refunded_and_kept() - line.refunded_expected;
         self.returnable(line, true)
             .saturating_sub(refunded)

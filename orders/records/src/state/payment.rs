@@ -18,6 +18,17 @@ impl OrderState {
         self.account.balance(self.refunded)
     }
 
+    /// Money that went back in the provider's dashboard, and that the order lacks because no refund of
+    /// the shop accounts for it.
+    pub(super) fn unrecorded_refunds(&self) -> i64 {
+        self.account.unmatched.min(self.balance()).max(0)
+    }
+
+    /// Returns whether money of a paid order has left again. Its digital goods then do not work.
+    pub fn is_suspended(&self) -> bool {
+        (self.was_paid && !self.has_money()) || self.unrecorded_refunds() > 0
+    }
+
     /// Goods for a bank transfer leave after the money.
     pub(super) fn may_leave(&self) -> bool {
         let waits = |bill: &Bill| bill.way().is_prepayment();
@@ -40,7 +51,8 @@ impl OrderState {
     pub(crate) fn is_covered(&self) -> bool {
         let is_manual = self.bill.is_some() || self.account.received() > 0;
         let is_open = !self.is_cancelled && !self.has_money();
-        is_manual && is_open && self.balance() <= 0 && !self.is_refunded_whole()
+        let has_ended = self.is_refunded_whole() && self.refunded == self.total.amount();
+        is_manual && is_open && self.balance() <= 0 && !has_ended
     }
 
     /// The shopper has a number of days to pay from this time. For whoever gets the goods first, it is
@@ -126,14 +138,17 @@ impl OrderState {
             .lines
             .iter()
             .any(|line| line.supply == Supply::GiftCard);
-        if sells_cards || self.account.on_cards(self.refunded) > 0 {
+        if sells_cards || self.account.on_cards() > 0 {
             return None;
         }
         let rest = Money::new(self.balance() - amount, self.total.currency());
-        let reduction = self.refund_amount(rest).ok()?;
+        let reduction = self.refund_amount(self.usual_payer().ok()?, rest).ok()?;
         let is_own =
             matches!(&reduction, Change::Refunded { lines, seller: None, .. } if lines.is_empty());
-        is_own.then_some(reduction)
+        let ends_units = reduction
+            .covers()
+            .is_some_and(|covers| !covers.units.is_empty());
+        (is_own && !ends_units).then_some(reduction)
     }
 
     /// Decides about money that staff recorded by mistake.
@@ -159,13 +174,7 @@ impl OrderState {
         amount: Money,
         reference: Option<&String>,
     ) -> Result<Change, Refused> {
-        self.check_currency(Some(amount))?;
-        let possible = self.balance().min(0).abs();
-        if !(1..=possible).contains(&amount.amount()) {
-            return Err(Refused::TooMuch {
-                possible: Money::new(possible, amount.currency()),
-            });
-        }
+        self.check_amount(amount, self.account.excess(self.refunded))?;
         Ok(Change::PaidBack {
             reference: reference.cloned(),
             amount: amount.amount(),
@@ -187,14 +196,5 @@ impl OrderState {
         } else {
             Ok(None)
         }
-    }
-
-    /// What the shop has to send back because of a change, if it has recorded money without the
-    /// payment provider.
-    pub(crate) fn owes_after(&self, change: &Change) -> Option<i64> {
-        self.bill.as_ref()?;
-        let excess = |refunded| self.account.excess(refunded);
-        let back = excess(self.refunded + change.refund()) - excess(self.refunded);
-        Some(back).filter(|back| *back > 0)
     }
 }

@@ -1,4 +1,4 @@
-//! Which units a change refunds, and for how much. Pure.
+//! Which units a change refunds. Pure.
 //!
 //! A unit is unshipped, with the shopper, cancelled or returned. Cancelled and returned units are
 //! always refunded, and each unit is refunded once.
@@ -9,13 +9,18 @@ use orders_pricing::refund;
 use storefront_types::{Money, SellerId};
 use time::OffsetDateTime;
 
-use super::{LineState, OrderState};
+use super::{LineState, OrderState, charges::share};
 use crate::command::{Change, Command, Covers, Refused};
 
 impl LineState {
     /// The price of `units` more units whose money goes back.
     pub(super) fn refund(&self, units: u32) -> i64 {
         refund(self.total, self.ordered, self.refunded, units).unwrap_or(0)
+    }
+
+    /// The price of the units that are not refunded.
+    pub(super) fn price_kept(&self) -> i64 {
+        self.refund(self.ordered.saturating_sub(self.refunded))
     }
 
     pub(super) const fn is_refunded(&self) -> bool {
@@ -56,7 +61,7 @@ fn units_where<'a>(
 }
 
 impl OrderState {
-    /// Returns whether every unit's money went back. Then shipping and fee went back, too.
+    /// Returns whether every unit counts as refunded. The shop may have retained some of the money.
     pub fn is_refunded_whole(&self) -> bool {
         self.lines.iter().all(LineState::is_refunded)
     }
@@ -73,7 +78,7 @@ impl OrderState {
             || self.lines_of(seller).all(LineState::is_refunded)
     }
 
-    fn lines_of(&self, seller: Option<&SellerId>) -> impl Iterator<Item = &LineState> {
+    pub(super) fn lines_of(&self, seller: Option<&SellerId>) -> impl Iterator<Item = &LineState> {
         let lines = self.lines.iter();
         lines.filter(move |line| self.sub_orders.is_empty() || line.sku.seller().as_ref() == seller)
     }
@@ -83,27 +88,8 @@ impl OrderState {
         lines.any(|line| !line.supply.is_digital() && !line.is_refunded())
     }
 
-    /// The price of a sub-order's units of some kinds that are not refunded.
-    pub(super) fn price_kept(
-        &self,
-        seller: Option<&SellerId>,
-        fits: impl Fn(Supply) -> bool,
-    ) -> i64 {
-        let lines = self.lines_of(seller).filter(|line| fits(line.supply));
-        lines
-            .map(|line| line.refund(line.ordered - line.refunded))
-            .sum()
-    }
-
-    /// The sellers, with what the shopper has paid for their goods. `None` is the shop.
-    fn paid_by_sub_order(&self) -> Vec<(Option<SellerId>, i64)> {
-        if self.sub_orders.is_empty() {
-            return vec![(None, self.total.amount() - self.refunded)];
-        }
-        let sub_orders = self.sub_orders.iter();
-        sub_orders
-            .map(|own| (own.seller.clone(), own.total - own.refunded))
-            .collect()
+    fn unrefunded(&self, seller: Option<&SellerId>) -> Vec<Units> {
+        units_where(self.lines_of(seller), |line| line.ordered - line.refunded)
     }
 
     /// Units that open return requests expect.
@@ -145,26 +131,22 @@ impl OrderState {
         after
     }
 
-    /// Adds the refund: the price of the units, the shipping with the last unit that needs it, and
-    /// the fee with the last of all. Staff may have refunded an amount before, so the shopper gets at
-    /// most what is left. If nothing stays paid, the other units count as refunded. `said`: see [`Command::Return`].
+    /// Adds the refund that is due with the units of a change. If nothing of a sub-order stays paid,
+    /// its other units count as refunded. `said`: see [`Command::Return`].
     pub(super) fn with_refund(&self, mut change: Change, said: &[Units]) -> Change {
-        let implied = self.after(&change);
         let mut covers = Covers {
             units: self.units_to_refund(&change, said),
-            shipping: Vec::new(),
+            ..Covers::default()
         };
         change.set_covers(Some(covers.clone()));
-        let mut after = self.after(&change);
-        let dues = self.due_by_sub_order(&after, true);
-        for ((seller, paid), due) in self.paid_by_sub_order().into_iter().zip(dues) {
+        let after = self.after(&change);
+        let due = self.due(&after);
+        for seller in self.sellers() {
             let own = seller.as_ref();
-            if due > 0 && due == paid && after.price_kept(own, |_| true) > 0 {
-                covers
-                    .units
-                    .extend(units_where(after.lines_of(own), |line| {
-                        line.ordered - line.refunded
-                    }));
+            let due = self.sum_of(own, &due);
+            let keeps_goods = after.lines_of(own).any(|line| line.price_kept() > 0);
+            if due > 0 && due == self.left_of(own) && keeps_goods {
+                covers.units.extend(after.unrefunded(own));
             } else if self.needs_shipping(own)
                 && !after.needs_shipping(own)
                 && !after.has_refunded_shipping(own)
@@ -172,18 +154,9 @@ impl OrderState {
                 covers.shipping.push(seller);
             }
         }
-        change.set_covers(Some(covers.clone()));
-        after = self.after(&change);
-        let dues = self.due_by_sub_order(&after, true);
-        let mut lines = implied.lines.iter().zip(&after.lines);
-        if lines.all(|(a, b)| a.refunded == b.refunded)
-            && covers.shipping.is_empty()
-            && dues == self.due_by_sub_order(&implied, false)
-        {
-            change.set_covers(None);
-        }
-        change.set_refund(dues.into_iter().sum());
-        change
+        change.set_covers(Some(covers));
+        let due = self.due(&self.after(&change));
+        self.with_amounts(change, &due, &[])
     }
 
     pub(super) fn refund_units(&self, lines: Vec<Units>) -> Change {
@@ -192,38 +165,62 @@ impl OrderState {
             refund: 0,
             seller: None,
             covers: None,
+            breakdown: None,
         };
         self.with_refund(change, &[])
     }
 
     /// An amount that leaves nothing of its sub-order refunds the units, so that they end.
-    pub(super) fn refund_amount(&self, amount: Money) -> Result<Change, Refused> {
-        let sub_order = self.usual_sub_order();
-        let possible = match sub_order {
-            Some(sub_order) => sub_order.total - sub_order.refunded,
-            None if self.sub_orders.is_empty() => self.total.amount() - self.refunded,
-            None => return Err(Refused::AmbiguousSubOrder),
-        };
-        self.check_currency(Some(amount))?;
-        if !(1..=possible).contains(&amount.amount()) {
-            return Err(Refused::TooMuch {
-                possible: Money::new(possible, amount.currency()),
-            });
-        }
-        let seller = sub_order.and_then(|sub_order| sub_order.seller.clone());
-        if amount.amount() == possible {
-            let lines = self.lines_of(seller.as_ref());
-            let whole = self.refund_units(units_where(lines, |line| line.ordered - line.refunded));
+    pub(super) fn refund_amount(
+        &self,
+        seller: Option<SellerId>,
+        amount: Money,
+    ) -> Result<Change, Refused> {
+        let possible = self.left_of(seller.as_ref());
+        self.check_amount(amount, possible)?;
+        let units = self.unrefunded(seller.as_ref());
+        if amount.amount() == possible && !units.is_empty() {
+            let whole = self.refund_units(units);
             if whole.refund() >= possible {
                 return Ok(whole);
             }
         }
-        Ok(Change::Refunded {
+        let amounts = self.spread(seller.as_ref(), amount.amount());
+        Ok(self.reduction(seller, Vec::new(), amounts))
+    }
+
+    /// Lowers the price of a sub-order by an amount for each charge. Its units end if nothing of it stays
+    /// paid, and the fee goes back with the last unit of the order.
+    pub(super) fn reduction(
+        &self,
+        seller: Option<SellerId>,
+        reduced: Vec<Units>,
+        mut amounts: Vec<i64>,
+    ) -> Change {
+        let is_all = amounts.iter().sum::<i64>() == self.left_of(seller.as_ref());
+        let mut covers = Covers {
+            reduced,
+            ..Covers::default()
+        };
+        if is_all {
+            covers.units = self.unrefunded(seller.as_ref());
+        }
+        let change = Change::Refunded {
             lines: Vec::new(),
-            refund: amount.amount(),
+            refund: 0,
             seller,
-            covers: Some(Covers::default()),
-        })
+            covers: Some(covers),
+            breakdown: None,
+        };
+        if is_all {
+            let due = self.due(&self.after(&change));
+            for (amount, due) in amounts.iter_mut().zip(due) {
+                if *amount == 0 {
+                    *amount = due;
+                }
+            }
+        }
+        self.with_amounts(change, &amounts, &[])
     }
 
     /// Refunded units must not ship. Returns the cancellation of those that `change` has refunded.
@@ -255,6 +252,30 @@ impl OrderState {
             line.refunded += own.map(|units| units.quantity).sum::<u32>();
         }
         self.refunded_shipping.extend(covers.shipping.clone());
+    }
+
+    /// Notes which units have a lowered price, after a change that led from `before` to this state.
+    /// They are the first to come back, and the last to be cancelled.
+    pub(super) fn track_reductions(&mut self, before: &[LineState], change: &Change) {
+        let is_cancellation = matches!(change, Change::CancelledInPart { .. });
+        for (line, before) in self.lines.iter_mut().zip(before) {
+            let unrefunded = line.ordered.saturating_sub(line.refunded);
+            let back = u32::from(!is_cancellation) * line.refunded.saturating_sub(before.refunded);
+            let reduced = line.reduced.saturating_sub(back).min(unrefunded);
+            line.reduction = share(line.reduction, reduced.into(), line.reduced.into());
+            line.reduced = reduced;
+            let said = change
+                .covers()
+                .and_then(|covers| named(&covers.reduced, line));
+            // The last card of a line loses the balance, whichever ones staff name.
+            if let Some(units) = said.filter(|_| unrefunded > 0 && line.supply != Supply::GiftCard)
+            {
+                let rows = self.last_refund.rows.iter();
+                let own = rows.filter(|row| row.sku.as_ref() == Some(&line.sku));
+                line.reduction += own.map(|row| row.amount).sum::<i64>();
+                line.reduced = reduced.max(units).min(unrefunded);
+            }
+        }
     }
 
     /// Notes which refunded units are on their way back, after a change that led from `before` to

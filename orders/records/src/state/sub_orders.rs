@@ -1,7 +1,6 @@
 //! The money and the commands of each seller's sub-order. Pure.
 
-use catalog_api::Supply;
-use orders_api::WayToPay;
+use orders_api::{RefundBreakdown, WayToPay};
 use orders_outbox::Units;
 use orders_pricing::Quote;
 use storefront_types::{Money, SellerId, Sku};
@@ -22,37 +21,24 @@ pub struct SubOrderState {
     /// What the shopper pays. The shop's sub-order includes the fee of the way to pay.
     pub total: i64,
     pub refunded: i64,
-    /// Goes back with the last unit of the sub-order that needs shipping.
-    delivery: i64,
-    /// Goes back with the last unit of the order.
-    fee: i64,
 }
 
 /// Returns nothing for an order without goods of sellers.
 pub(super) fn of(quote: &Quote) -> Vec<SubOrderState> {
-    let new = |seller, total, delivery| SubOrderState {
+    let new = |seller, total| SubOrderState {
         seller,
         total,
         refunded: 0,
-        delivery,
-        fee: 0,
     };
     let sub_orders = quote.parts.iter();
     let mut sub_orders: Vec<SubOrderState> = sub_orders
-        .map(|sub_order| {
-            new(
-                sub_order.seller.clone(),
-                sub_order.total,
-                sub_order.shipping.total,
-            )
-        })
+        .map(|sub_order| new(sub_order.seller.clone(), sub_order.total))
         .collect();
     let fee = quote.pay_later.as_ref().map_or(0, |later| later.total);
     if fee > 0 && !sub_orders.is_empty() {
         if sub_orders[0].seller.is_some() {
-            sub_orders.insert(0, new(None, 0, 0));
+            sub_orders.insert(0, new(None, 0));
         }
-        sub_orders[0].fee = fee;
         sub_orders[0].total += fee;
     }
     sub_orders
@@ -88,6 +74,10 @@ impl OrderState {
             ..request.clone()
         });
         let is_gone = !lines.is_empty() && lines.iter().all(|line| line.wanted() == 0);
+        let charges = self.charges.iter();
+        let charges = charges.filter(|charge| charge.seller.as_ref() == seller);
+        let rows = self.last_refund.rows.iter();
+        let rows = rows.filter(|row| row.seller.as_ref() == seller);
         Some(Self {
             parcels: parcels.filter(|parcel| !parcel.lines.is_empty()).collect(),
             returns: returns.filter(|one| !one.lines.is_empty()).collect(),
@@ -97,8 +87,8 @@ impl OrderState {
             }),
             is_cancelled: self.is_cancelled || is_gone,
             total: Money::new(sub_order.total, self.total.currency()),
-            shipping: sub_order.delivery,
-            fee: sub_order.fee,
+            charges: charges.cloned().collect(),
+            last_refund: RefundBreakdown::new(rows.cloned().collect()),
             refunded: sub_order.refunded,
             sub_orders: vec![sub_order.clone()],
             lines,
@@ -128,63 +118,13 @@ impl OrderState {
         waiting.filter(has_units).cloned().collect()
     }
 
-    /// What each sub-order gives back between this state and a later one. An order without sellers
-    /// counts as one. `spares_cards`: the price of the gift cards that the shopper keeps stays paid,
-    /// also if staff have refunded an amount before. Changes with [`Covers`](crate::Covers) do so.
-    pub(super) fn due_by_sub_order(&self, after: &Self, spares_cards: bool) -> Vec<i64> {
-        let is_end = after.is_refunded_whole() && !self.is_refunded_whole();
-        let due = |sub_order: &SubOrderState| {
-            let seller = sub_order.seller.as_ref();
-            let lines = self.lines.iter().zip(&after.lines);
-            let lines =
-                lines.filter(|(line, _)| self.sub_orders.is_empty() || is_of(&line.sku, seller));
-            let is_last =
-                after.has_refunded_shipping(seller) && !self.has_refunded_shipping(seller);
-            let units =
-                lines.map(|(before, after)| before.refund(after.refunded - before.refunded));
-            let delivery = if is_last { sub_order.delivery } else { 0 };
-            let fee = if is_end { sub_order.fee } else { 0 };
-            let cards = i64::from(spares_cards)
-                * after.price_kept(seller, |supply| supply == Supply::GiftCard);
-            let left = (sub_order.total - sub_order.refunded - cards).max(0);
-            (units.sum::<i64>() + delivery + fee).min(left)
-        };
-        if self.sub_orders.is_empty() {
-            return vec![due(&SubOrderState {
-                seller: None,
-                total: self.total.amount(),
-                refunded: self.refunded,
-                delivery: self.shipping,
-                fee: self.fee,
-            })];
-        }
-        self.sub_orders.iter().map(due).collect()
-    }
-
-    /// Counts the refund of a change, which led from `before` to this state.
-    pub(super) fn count_refund(&mut self, before: &Self, change: &Change) {
-        let due = before.due_by_sub_order(self, change.covers().is_some());
-        for (sub_order, due) in self.sub_orders.iter_mut().zip(due) {
-            sub_order.refunded += match change {
-                Change::Refunded {
-                    lines,
-                    refund,
-                    seller,
-                    ..
-                } if lines.is_empty() => i64::from(sub_order.seller == *seller) * refund,
-                _ => due,
-            };
-        }
-    }
-
-    /// The sub-order that pays a refund which names neither lines nor a seller: the only one, or else
-    /// the shop's own.
-    pub(super) fn usual_sub_order(&self) -> Option<&SubOrderState> {
-        match &self.sub_orders[..] {
-            [only] => Some(only),
-            sub_orders => sub_orders
-                .iter()
-                .find(|sub_order| sub_order.seller.is_none()),
+    /// Whose sub-order pays a refund which names neither lines nor a seller: the only one, or else the
+    /// shop's own.
+    pub(super) fn usual_payer(&self) -> Result<Option<SellerId>, Refused> {
+        match &self.sellers()[..] {
+            [only] => Ok(only.clone()),
+            sellers if sellers.contains(&None) => Ok(None),
+            _ => Err(Refused::AmbiguousSubOrder),
         }
     }
 
@@ -239,6 +179,7 @@ impl OrderState {
             | Command::CancelUnits { .. }
             | Command::Return { .. }
             | Command::Refund(_)
+            | Command::OnTerms { .. }
             | Command::DeclineReturn { .. } => {}
             _ => return Err(Refused::NoSuchSubOrder),
         }
@@ -251,11 +192,12 @@ impl OrderState {
             Some(Change::CancelledInPart { lines, .. }) => {
                 self.decide(&Command::CancelUnits { lines })
             }
-            Some(Change::Refunded { lines, .. }) if !lines.is_empty() => {
-                self.decide(&Command::Refund(Refund::Lines(lines)))
-            }
-            Some(amount @ Change::Refunded { .. }) => Ok(Some(amount)),
-            Some(_) => self.decide(command),
+            Some(_) => match command {
+                Command::Refund(Refund::Amount(amount)) => {
+                    self.refund_amount(Some(seller.clone()), *amount).map(Some)
+                }
+                _ => self.decide(command),
+            },
         }
     }
 

@@ -1,6 +1,7 @@
 //! Random commands in any order never lose units, and the order accepts the commands that it lists
 //! as allowed.
 
+mod breakdown;
 mod refunds;
 mod sub_orders;
 
@@ -309,13 +310,9 @@ fn what_was_not_shipped_may_be_called_off_once_and_is_missed_by_nobody() {
             quantity: 2,
         },
     ];
-    assert_eq!(
-        change,
-        Change::CancelledInPart {
-            lines: rest,
-            refund: 767,
-            covers: None,
-        }
+    assert!(
+        matches!(&change, Change::CancelledInPart { lines, refund: 767, .. } if *lines == rest),
+        "{change:?}"
     );
     state.apply(&change, OffsetDateTime::UNIX_EPOCH);
     assert_eq!(state.status(), OrderStatus::Shipped);

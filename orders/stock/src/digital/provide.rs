@@ -1,4 +1,5 @@
-//! Gives shoppers the digital goods of paid orders, and ends those that they gave back.
+//! Gives shoppers the digital goods of paid orders, ends those that they gave back, and
+//! suspends gift cards while their order lacks money.
 
 use std::time::Duration;
 
@@ -42,6 +43,9 @@ enum NotProvided {
 impl Provider {
     /// Never ends.
     pub(crate) async fn run(self, job: Job) {
+        if let Err(error) = provision::want_suspended(&self.digital.sql).await {
+            tracing::info!(%error, "the next start compares suspended gift cards with their orders");
+        }
         let due = "select true from provision where done_at is null and due_at <= now() order by due_at limit 1";
         Wakeup::on_row(due, POLL_INTERVAL)
             .run(&job, || self.pass())
@@ -101,6 +105,11 @@ impl Provider {
                 });
             }
         }
+        if order.state.is_suspended() {
+            // The payment makes the order due again.
+            self.note_spent_cards(&order).await?;
+            return Ok(self.take_back(&order).await?);
+        }
         if !ready.is_empty() {
             orders_db::fault::after("prepare");
             self.change(&order, OrderCommand::Provide { lines: ready })
@@ -108,6 +117,23 @@ impl Provider {
         }
         self.take_back(&order).await?;
         missing.map_or(Ok(()), |sku| Err(NotProvided::Missing(sku)))
+    }
+
+    /// Tells staff about value that a block comes too late for.
+    async fn note_spent_cards(&self, order: &OrderAggregate) -> Result<(), DatabaseError> {
+        let spent = order.state.lines.iter().filter(|line| line.used > 0);
+        let skus: Vec<&str> = spent.map(|line| line.sku.as_str()).collect();
+        if skus.is_empty() {
+            return Ok(());
+        }
+        let text = format!(
+            "Money of this order has left, but a gift card of it has already paid for another order: {}. The shop has blocked the rest of the balance. Ask the customer for what was spent.",
+            skus.join(", ")
+        );
+        let noted = self
+            .states
+            .add_note(order.id, "spent-gift-card", "shop", &text);
+        noted.await.map(drop)
     }
 
     /// Refunds withdrawn goods, except for the lines whose gift cards were used.
@@ -170,8 +196,12 @@ impl Provider {
                 for nth in (0..units).filter(|_| price.amount() > 0) {
                     let sale = gift_cards::sale(order.id, sku, nth);
                     let card = gift_cards::issue(sql, &sale, price).await?;
-                    if let Some((id, _)) = card.filter(|_| nth >= kept) {
+                    let Some((id, _)) = card else { continue };
+                    if nth >= kept {
                         gift_cards::set_blocked(sql, &id, true).await?;
+                    } else {
+                        let is_suspended = order.state.is_suspended();
+                        gift_cards::set_suspended(sql, &id, order.id, is_suspended).await?;
                     }
                 }
                 Ok(true)

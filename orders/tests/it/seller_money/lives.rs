@@ -1,6 +1,8 @@
-//! Random order lives with two sellers, two colleagues, discounts, gift cards and a provider that
-//! sometimes fails. Each shopper pays for exactly what she keeps, less what staff chose to refund, and
-//! each seller gets exactly its share. `TEST_SEED` chooses other lives, and `MONEY_ORDERS` more.
+//! Random order lives with two sellers, two colleagues, discounts, fees, gift cards, refunds in the
+//! provider's dashboard, and a provider that sometimes fails. Each shopper pays for exactly what she
+//! keeps, less what staff chose to refund and plus what they retained. Each seller gets exactly its
+//! share, and each refund equals its credit notes. `TEST_SEED` chooses other lives, and `MONEY_ORDERS`
+//! more.
 
 use std::env;
 
@@ -10,23 +12,35 @@ use test_support::{eventually, seed, until};
 
 use super::{
     books::{Books, CUP, OIL, OWNER, VASE, euros},
-    model::{Order, Place, Unit},
+    model::{FEE, Order, Place, SHIPPING, Unit},
 };
-use crate::requests::{act, enter_code};
+use crate::requests::{act, ask_quote, enter_code};
 
 /// 40.00 from the shop, and free with a vase.
 const BOWL: &str = "BOWL";
 
 const SELLERS: [&str; 3] = ["", "oilmill", "potter"];
 
-/// The refunds of the second one fail later, and the first refund of the third one gets a `500`.
-const CARDS: [&str; 3] = [
-    "pm_card_visa",
-    "pm_card_refundFail",
-    "pm_card_refund_breaks",
-];
+/// Its first refund gets a `500`.
+const BREAKING_CARD: &str = "pm_card_refund_breaks";
+
+/// The refunds of the second one fail later.
+const CARDS: [&str; 3] = ["pm_card_visa", "pm_card_refundFail", BREAKING_CARD];
 
 const GIFT_CARD: i64 = 700;
+
+const INVOICE_FEE: i64 = 150;
+
+/// What somebody refunds in the provider's dashboard.
+const AT_PROVIDER: i64 = 1_000;
+
+/// Refunds whose credit notes have another total, and credit notes over nothing.
+const WRONG_CREDIT_NOTES: &str = "order_transition refund, lateral (
+        select coalesce(sum(total), 0) as total, bool_or(total = 0) as is_empty from (
+            select order_id, kind, version, (content ->> 'total')::bigint as total from document
+            union all select order_id, kind, version, (content ->> 'total')::bigint from seller_document) note
+        where note.order_id = refund.order_id and note.kind = 'credit_note' and note.version = refund.version) notes
+    where notes.total <> coalesce((change ->> 'refund')::bigint, 0) or is_empty";
 
 const STEPS: usize = 10;
 
@@ -36,6 +50,10 @@ struct Life {
     gift_card: Option<String>,
     /// What staff have sent to the shopper's bank, without what came from there.
     by_bank: i64,
+    /// `None` for a purchase on invoice.
+    card: Option<&'static str>,
+    /// What went back in the provider's dashboard.
+    at_provider: i64,
 }
 
 async fn open() -> Books {
@@ -56,6 +74,9 @@ async fn open() -> Books {
     ] {
         books.owner.command("discounts", discount).await;
     }
+    let market = json!({"id": "germany", "currency": "EUR", "countries": ["DE"], "default_country": "DE",
+        "language": "en", "tax_included": true, "ways_to_pay": {"invoice": {"is_on": true, "fee": INVOICE_FEE}}});
+    books.owner.command("markets", market).await;
     books.orders.run_job("settings").await;
     books.shopper(&[(BOWL, 1)]).await;
     books
@@ -68,20 +89,17 @@ async fn buy(books: &Books, random: &mut StdRng) -> Life {
     // A free bowl takes 40 % off the vase and off itself.
     let percent = if has_gift { 60 } else { 100 } * if has_code { 90 } else { 100 };
     let lines = [
-        (VASE, "", vases, 6_000 * percent / 10_000),
         (
             BOWL,
             "",
             vases * u32::from(has_gift),
             4_000 * percent / 10_000,
         ),
+        (VASE, "", vases, 6_000 * percent / 10_000),
         (OIL, "oilmill", random.random_range(0..=3), 4_500),
         (CUP, "potter", random.random_range(0..=2), 1_000),
     ];
-    let mut model = Order {
-        shipping: vec![("oilmill", 500)],
-        ..Order::default()
-    };
+    let mut model = Order::default();
     let shopper = books.shopper(&[]).await;
     for (sku, seller, quantity, price) in lines.into_iter().filter(|line| line.2 > 0) {
         shopper.fill(&[(sku, quantity)]).await;
@@ -93,6 +111,10 @@ async fn buy(books: &Books, random: &mut StdRng) -> Life {
             is_refunded: false,
         };
         model.units.extend((0..quantity).map(|_| unit.clone()));
+        model.charge(sku, seller, i64::from(quantity) * price);
+    }
+    if model.kept("oilmill") > 0 {
+        model.charge(SHIPPING, "oilmill", 500);
     }
     let mut codes = Vec::from_iter(has_code.then(|| json!("TENTH")));
     let mut gift_card = None;
@@ -113,9 +135,22 @@ async fn buy(books: &Books, random: &mut StdRng) -> Life {
     for code in codes {
         enter_code(&shopper, code).await.expect(200);
     }
-    let id = books
-        .pay_with(&shopper, CARDS.choose(random).unwrap())
-        .await;
+    let card = random
+        .random_bool(0.6)
+        .then(|| *CARDS.choose(random).unwrap());
+    let mut by_bank = 0;
+    let id = if let Some(card) = card {
+        books.pay_with(&shopper, card).await
+    } else {
+        model.charge(FEE, "", INVOICE_FEE);
+        let wanted = json!({"delivery_address": {"country": "DE"}, "way_to_pay": "invoice"});
+        let quote = ask_quote(&shopper, wanted).await.expect(200).json();
+        by_bank -= quote["to_pay"]["amount"].as_i64().unwrap();
+        let order = crate::ways_to_pay::buy(&shopper, &quote).await;
+        let id = order["id"].as_str().unwrap().to_owned();
+        act(&books.owner, &id, "pay", json!({})).await.expect(200);
+        id
+    };
     books
         .owner
         .command(&format!("orders/{id}/allocate"), json!({}))
@@ -124,48 +159,68 @@ async fn buy(books: &Books, random: &mut StdRng) -> Life {
         id,
         model,
         gift_card,
-        by_bank: 0,
+        by_bank,
+        card,
+        at_provider: 0,
     }
 }
 
 /// Changes the model, and returns the same change as a command.
 fn step(model: &mut Order, random: &mut StdRng) -> Option<(&'static str, Value)> {
     let one = |unit: &Unit| json!([{"sku": unit.sku, "quantity": 1}]);
-    Some(match random.random_range(0..8) {
+    Some(match random.random_range(0..10) {
         0..=2 => {
-            let unit = model.any(random, |unit| unit.place == Place::Shelf)?;
-            unit.place = Place::Shopper;
-            ("ship", json!({"carrier": "DHL", "lines": one(unit)}))
+            let at = model.any(random, |unit| unit.place == Place::Shelf)?;
+            model.units[at].place = Place::Shopper;
+            let lines = one(&model.units[at]);
+            ("ship", json!({"carrier": "DHL", "lines": lines}))
         }
         3 => {
-            let unit = model.any(random, |unit| unit.place == Place::Shelf)?;
-            unit.place = Place::Gone;
-            unit.is_refunded = true;
-            ("cancel", json!({"lines": one(unit)}))
+            let at = model.any(random, |unit| unit.place == Place::Shelf)?;
+            model.units[at].place = Place::Gone;
+            model.cancel_unit(at);
+            ("cancel", json!({"lines": one(&model.units[at])}))
         }
-        4 => {
-            let unit = model.any(random, |unit| unit.place == Place::Shopper)?;
+        4 | 5 => {
+            let at = model.any(random, |unit| unit.place == Place::Shopper)?;
+            let unit = model.units[at].clone();
             let before = json!([{"sku": unit.sku, "quantity": u32::from(unit.is_refunded)}]);
-            unit.place = Place::Gone;
-            unit.is_refunded = true;
-            (
-                "refund",
-                json!({"lines": one(unit), "goods": "restock", "already_refunded": before}),
-            )
+            let mut body =
+                json!({"lines": one(&unit), "goods": "restock", "already_refunded": before});
+            let due = model.due(at);
+            let mut deduction = 0;
+            if due < model.kept(unit.seller) && random.random_bool(0.4) {
+                deduction = random.random_range(0..=due);
+                body["deduction"] = euros(deduction);
+            }
+            model.units[at].place = Place::Gone;
+            model.refund_unit(at, deduction);
+            if random.random_bool(0.4) {
+                model.keep_shipping(unit.seller);
+                body["refund_shipping"] = false.into();
+            }
+            ("refund", body)
         }
-        5 | 6 => {
-            let sku = model.any(random, |unit| !unit.is_refunded)?.sku;
+        6 | 7 => {
+            let sku = model.units[model.any(random, |unit| !unit.is_refunded)?].sku;
             // A refund is for a unit that the shopper has, if there is one.
-            let paid = model
-                .units
-                .iter_mut()
-                .filter(|unit| unit.sku == sku && !unit.is_refunded);
-            let unit = paid.max_by_key(|unit| unit.place == Place::Shopper)?;
-            unit.is_refunded = true;
+            let units = model.units.iter().enumerate();
+            let paid = units.filter(|(_, unit)| unit.sku == sku && !unit.is_refunded);
+            let (at, _) = paid.max_by_key(|(_, unit)| unit.place == Place::Shopper)?;
+            model.refund_unit(at, 0);
+            let unit = &mut model.units[at];
             if unit.place == Place::Shelf {
                 unit.place = Place::Gone;
             }
             ("refund", json!({"lines": one(unit)}))
+        }
+        8 => {
+            let at = model.any(random, |_| true)?;
+            let amount = euros(model.reduce(random, at)?);
+            (
+                "refund",
+                json!({"lines": one(&model.units[at]), "amount": amount}),
+            )
         }
         _ => {
             let seller = *SELLERS.choose(random)?;
@@ -214,6 +269,14 @@ async fn at_provider(books: &Books, id: &str) -> Option<(String, i64)> {
     Some((reference.to_owned(), kept))
 }
 
+/// What the provider keeps.
+async fn by_card(books: &Books, life: &Life) -> Option<i64> {
+    match life.card {
+        None => Some(0),
+        Some(_) => Some(at_provider(books, &life.id).await?.1),
+    }
+}
+
 async fn live(books: &Books, life: &mut Life, random: &mut StdRng) {
     for _ in 0..STEPS {
         // Nothing is left to refund, though units may be.
@@ -223,9 +286,7 @@ async fn live(books: &Books, life: &mut Life, random: &mut StdRng) {
         if let Some((command, body)) = step(&mut life.model, random) {
             send_twice(books, &life.id, command, &body).await;
         }
-        for seller in SELLERS {
-            life.model.end_what_is_refunded(seller);
-        }
+        life.model.settle();
     }
 }
 
@@ -233,18 +294,23 @@ async fn live(books: &Books, life: &mut Life, random: &mut StdRng) {
 async fn clear_balance(books: &Books, life: &mut Life) -> Value {
     let path = format!("orders/{}", life.id);
     let order = eventually("the shop to know what the provider keeps", async || {
-        let (_, kept) = at_provider(books, &life.id).await?;
+        let kept = by_card(books, life).await?;
         let order = books.owner.read(&path).await;
         let mut effects = order["effects"].as_array()?.iter();
         let cents = |name: &str| order["balance"][name]["amount"].as_i64();
         let on_card = life.gift_card.as_ref().map_or(0, |_| GIFT_CARD);
         let beyond = cents("paid")? - cents("refunded")? - kept;
-        let refunded = order["order"]["total"]["amount"].as_i64()? - cents("due")?;
-        let is_current = beyond == (on_card - refunded).max(0);
+        let history = order["history"].as_array()?.iter();
+        let to_card =
+            history.filter_map(|entry| entry["change"]["breakdown"]["to_gift_cards"].as_i64());
+        let is_current = beyond == on_card - to_card.sum::<i64>() - life.by_bank;
         (is_current && effects.all(|effect| effect["is_done"] == true)).then_some(order)
     })
     .await;
     let owed = order["balance"]["owed"]["amount"].as_i64().unwrap();
+    let refunded = order["order"]["total"]["amount"].as_i64().unwrap() - total(&life.model);
+    let unrecorded = (life.at_provider - refunded).max(0);
+    assert!(owed <= unrecorded, "the shop has paid twice: {order}");
     if owed != 0 {
         let command = if owed < 0 { "pay-back" } else { "pay" };
         send_twice(
@@ -267,16 +333,17 @@ async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
     let mut lives = Vec::new();
     for _ in 0..orders {
         let mut life = buy(&books, random).await;
-        if random.random_bool(0.25) {
+        if life.card.is_some_and(|card| card != BREAKING_CARD) && random.random_bool(0.6) {
             let (payment, _) = at_provider(&books, &life.id).await.unwrap();
-            books.shop.provider.refund(&payment, 1_000).await;
+            books.shop.provider.refund(&payment, AT_PROVIDER).await;
+            life.at_provider = AT_PROVIDER;
         }
         live(&books, &mut life, random).await;
         lives.push(life);
     }
     for life in &mut lives {
         let order = clear_balance(&books, life).await;
-        let (_, by_card) = at_provider(&books, &life.id).await.unwrap();
+        let by_card = by_card(&books, life).await.unwrap();
         let mut by_gift_card = 0;
         if let Some(card) = &life.gift_card {
             let left = books
@@ -320,4 +387,10 @@ async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
         assert_eq!(open + due, lives.iter().map(share).sum::<i64>(), "{seller}");
     }
     assert_eq!(books.differences(&[]).await, json!([]));
+    let running = &books.shop.running;
+    until("the documents", async || {
+        running.count("document_due").await == 0
+    })
+    .await;
+    assert_eq!(running.count(WRONG_CREDIT_NOTES).await, 0);
 }

@@ -312,11 +312,13 @@ impl Objects {
             "discounts" => json!({"id": "more", "seller": seller, "effect": effect}),
             "discounts/{id}" => json!({"effect": effect}),
             "orders/{id}/ship" => json!({"carrier": "DHL", "lines": one}),
-            "orders/{id}/cancel" => json!({"lines": one}),
-            "orders/{id}/return" => {
+            "orders/{id}/cancel" | "orders/{id}/cancel/preview" => json!({"lines": one}),
+            "orders/{id}/return" | "orders/{id}/return/preview" => {
                 json!({"lines": [{"sku": sku, "quantity": 1, "restock": true}]})
             }
-            "orders/{id}/refund" => json!({"amount": {"amount": 1, "currency": "USD"}}),
+            "orders/{id}/refund" | "orders/{id}/refund/preview" => {
+                json!({"amount": {"amount": 1, "currency": "USD"}})
+            }
             "orders/{id}/parcels/{number}/track" => json!({"tracking": "JD01"}),
             "orders/{id}/parcels/{number}/deliver" | "orders/{id}/returns/{number}/decline" => {
                 json!({"reason": "Because"})

@@ -110,9 +110,10 @@ fn amount(amount: i64) -> Command {
 fn goods_end_when_a_cancellation_returns_the_last_money() {
     let mut state = placed();
     carry_out(&mut state, &Command::Pay { reference: None });
-    carry_out(&mut state, &amount(2_000));
+    // Too little is left for a cent of the other line, or of the shipping.
+    carry_out(&mut state, &amount(PAID - 1));
     let change = state.decide(&cancel("a", 1)).unwrap().unwrap();
-    assert_eq!(change.refund(), PAID - 2_000);
+    assert_eq!(change.refund(), 1);
     state.apply(&change, OffsetDateTime::UNIX_EPOCH);
     let rest = state.follow_up(&change).unwrap();
     assert_eq!(carry_out(&mut state, &rest), 0);
