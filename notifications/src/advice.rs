@@ -22,6 +22,10 @@ pub(crate) struct Advice {
     pub(crate) parts: Vec<PartAdvice>,
     /// The titles of downloads and licence keys whose right of withdrawal ends early.
     pub(crate) digital_content: Vec<String>,
+    /// Some of the goods that the message names came without a parcel.
+    pub(crate) has_digital: bool,
+    /// None of them can be sent back.
+    pub(crate) has_no_parcel: bool,
 }
 
 /// The goods of a message that one seller, or the shop itself, has sold.
@@ -31,6 +35,7 @@ pub(crate) struct PartAdvice {
     seller: Option<String>,
     goods: String,
     return_address: String,
+    is_digital: bool,
 }
 
 impl PartAdvice {
@@ -41,6 +46,7 @@ impl PartAdvice {
                 Some(texts.get("contract-with-seller", &[goods, ("seller", seller)]))
             }
             (Kind::Placed, None, _) => Some(texts.get("contract-with-shop", &[goods])),
+            _ if self.is_digital => None,
             (Kind::ReturnRequested, _, "") => Some(texts.get("return-address-later", &[])),
             (Kind::Withdrawn, _, "") => None,
             (Kind::ReturnRequested | Kind::Withdrawn, _, address) => Some(format!(
@@ -78,13 +84,19 @@ impl Advice {
             has_no_shipping: has_no_shipping(&detail.order),
             is_unpaid: detail.history.iter().any(|entry| entry.by == TIME_LIMIT),
             return_address: return_address.to_owned(),
-            parts: Vec::new(),
-            digital_content: Vec::new(),
+            ..Self::default()
         }
     }
 
-    /// Adds who has sold the goods that a message names.
-    pub(crate) fn with_parts(self, order: &Order, named: &[Sku]) -> Self {
+    /// Adds who has sold the goods that a message names, and how they came.
+    pub(crate) fn with_goods(self, order: &Order, named: &[Sku]) -> Self {
+        let is_digital = |sku: &Sku| {
+            let parcels = order.parcels.iter();
+            let provided = parcels.filter(|parcel| parcel.carrier == NO_SHIPPING);
+            let mut lines = provided.flat_map(|parcel| &parcel.lines);
+            lines.any(|units| units.sku == *sku)
+        };
+        let has_digital = named.iter().any(is_digital);
         let advice = |part: &OrderPart| {
             let is_meant = |sku: &Sku| named.contains(sku) && part.goods.skus.contains(sku);
             let lines = order.lines.iter().filter(|line| is_meant(&line.sku));
@@ -93,10 +105,13 @@ impl Advice {
                 seller: part.goods.name.clone(),
                 goods: titles.join(", "),
                 return_address: part.return_address.clone(),
+                is_digital: named.iter().filter(|sku| is_meant(sku)).all(is_digital),
             })
         };
         Self {
             parts: order.cost.parts.iter().filter_map(advice).collect(),
+            has_digital,
+            has_no_parcel: has_digital && named.iter().all(is_digital),
             ..self
         }
     }
@@ -107,6 +122,7 @@ impl Advice {
             Kind::Placed if self.place.is_some() => "order-placed-pick-up".to_owned(),
             Kind::Placed if self.has_no_shipping => "order-placed-no-shipping".to_owned(),
             Kind::Cancelled if self.is_unpaid => "order-unpaid".to_owned(),
+            Kind::ReturnRequested if self.has_no_parcel => "return-requested-digital".to_owned(),
             kind => format!("{}-lead", kind.as_str()),
         }
     }
@@ -120,11 +136,17 @@ impl Advice {
 
     /// Paragraphs that follow the first sentences.
     pub(crate) fn paragraphs(&self, texts: &Texts, kind: Kind, zone: Option<&Zone>) -> Vec<String> {
+        let mut paragraphs = Vec::new();
+        if kind == Kind::Withdrawn && self.has_digital {
+            paragraphs.push(texts.get("withdrawal-digital", &[]));
+        }
+        if kind == Kind::Withdrawn && !self.has_no_parcel {
+            paragraphs.push(texts.get("withdrawal-send-back", &[]));
+        }
         let parts = self.parts.iter();
-        let mut paragraphs: Vec<_> = parts
-            .filter_map(|part| part.paragraph(texts, kind))
-            .collect();
-        if self.parts.is_empty() && matches!(kind, Kind::ReturnRequested | Kind::Withdrawn) {
+        paragraphs.extend(parts.filter_map(|part| part.paragraph(texts, kind)));
+        let is_return = matches!(kind, Kind::ReturnRequested | Kind::Withdrawn);
+        if self.parts.is_empty() && is_return && !self.has_no_parcel {
             paragraphs.push(match self.return_address.as_str() {
                 "" => texts.get("return-address-later", &[]),
                 address => format!("{}\n{address}", texts.get("return-address", &[])),

@@ -36,7 +36,11 @@ fn message(event: &Event, now: OffsetDateTime) -> Result<Option<EventMessage>, s
     let Some(kind) = kind.filter(|_| expires_at > now) else {
         return Ok(None);
     };
-    let facts = Facts::deserialize(&event.data)?;
+    let mut facts = Facts::deserialize(&event.data)?;
+    if facts.refund.is_some() {
+        // The id of an event ends with the order's version.
+        facts.version = event.id.rsplit(':').next().and_then(|end| end.parse().ok());
+    }
     Ok(Some(EventMessage {
         event_id: event.id.clone(),
         kind: kind.as_str(),

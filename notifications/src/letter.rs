@@ -9,7 +9,7 @@ use minijinja::{Environment, Error, Value, value::Serde};
 use notifications_api::{NoticeDetails, NoticeKind};
 use orders_api::{
     BankAccountNotice, Contact, ContractText, Order, OrderDetail, OrderStatus, Parcel,
-    PartForSeller, Withdrawal,
+    PartForSeller, RefundBreakdown, Withdrawal,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -35,6 +35,9 @@ pub(crate) struct Facts {
     pub(crate) lines: Vec<Units>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) refund: Option<Money>,
+    /// The entry of the order's history that has the refund.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) version: Option<i32>,
     /// The number of the withdrawal that the event completes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) withdrawal: Option<u32>,
@@ -103,11 +106,17 @@ pub(crate) struct OrderSummary {
     status: OrderStatus,
     items: Vec<Item>,
     total: Money,
+    /// The total after cancellations and refunds.
+    current_total: Money,
+    /// What the shopper still has to pay without the payment provider.
+    due: Option<Money>,
     receipt: Receipt,
+    /// The rows of the refund.
+    credit: Receipt,
     /// The carrier and the tracking number of the parcel.
     tracking: Option<(String, String)>,
-    /// The amount, and whether the shopper had paid it.
-    refund: Option<(Money, bool)>,
+    /// Where the money of the refund goes, with the key of each text.
+    refund: Vec<(&'static str, Money)>,
     link: Option<String>,
     withdrawal: Option<Withdrawal>,
     zone: Option<Zone>,
@@ -141,6 +150,35 @@ fn digital_items(order: &Order, parcel: &Parcel) -> Vec<DigitalItem> {
     items.collect()
 }
 
+/// `None` if an earlier release has decided the refund.
+fn breakdown_of(detail: &OrderDetail, facts: &Facts) -> Option<RefundBreakdown> {
+    let mut history = detail.history.iter();
+    let entry = history.find(|entry| Some(entry.version) == facts.version)?;
+    RefundBreakdown::deserialize(&entry.change["breakdown"]).ok()
+}
+
+fn destinations(
+    detail: &OrderDetail,
+    facts: &Facts,
+    breakdown: Option<&RefundBreakdown>,
+) -> Vec<(&'static str, Money)> {
+    let amounts = match (breakdown, facts.refund) {
+        (Some(refund), _) => vec![
+            ("refund-offset", refund.offset),
+            ("refund-to-gift-card", refund.to_gift_cards),
+            ("refund", refund.to_payment),
+            ("not-charged", refund.not_charged),
+        ],
+        (None, Some(refund)) => vec![("credit", refund.amount())],
+        (None, None) => Vec::new(),
+    };
+    let currency = detail.order.cost.total.currency();
+    let amounts = amounts.into_iter().filter(|(_, amount)| *amount > 0);
+    amounts
+        .map(|(key, amount)| (key, Money::new(amount, currency)))
+        .collect()
+}
+
 impl OrderSummary {
     /// Lists the items of the withdrawal or of the event, or else those of its parcel.
     /// Times are in the time zone of the shop, or else in UTC.
@@ -159,9 +197,16 @@ impl OrderSummary {
                 .find(|line| line.sku == sku)
                 .map_or_else(|| sku.to_string(), |line| line.title.clone())
         };
+        let breakdown = breakdown_of(detail, facts);
+        // The rows of the refund name these.
+        let is_credited = |units: &Units| {
+            let mut rows = breakdown.iter().flat_map(|refund| &refund.rows);
+            rows.any(|row| row.sku.as_ref() == Some(&units.sku) && row.quantity == units.quantity)
+        };
         let mut items: Vec<Item> = facts
             .lines
             .iter()
+            .filter(|units| !is_credited(units))
             .map(|units| Item {
                 title: title(units.sku.clone()),
                 quantity: units.quantity,
@@ -196,17 +241,27 @@ impl OrderSummary {
             status: order.status,
             items,
             total: order.cost.total,
+            current_total: detail
+                .balance
+                .as_ref()
+                .map_or(order.cost.total, |balance| balance.due),
+            due: order
+                .payment
+                .as_ref()
+                .map(|payment| payment.missing)
+                .filter(|missing| missing.amount() > 0),
             receipt: Receipt::of(order),
+            credit: breakdown
+                .as_ref()
+                .map(|refund| Receipt::of_refund(order, refund))
+                .unwrap_or_default(),
             tracking: parcel
                 .and_then(|parcel| Some((parcel.carrier.clone(), parcel.tracking.clone()?))),
-            refund: facts
-                .refund
-                .filter(|refund| refund.amount() > 0)
-                .map(|refund| (refund, detail.is_paid)),
+            refund: destinations(detail, facts, breakdown.as_ref()),
             link: order.link.clone(),
             withdrawal,
             zone: time_zone.and_then(|name| name.parse().ok()),
-            advice: Advice::of(detail, return_address).with_parts(order, &named),
+            advice: Advice::of(detail, return_address).with_goods(order, &named),
             digital: parcel.map_or_else(Vec::new, |parcel| digital_items(order, parcel)),
         }
     }
@@ -259,7 +314,10 @@ impl Letter {
         stop: Option<String>,
     ) -> Self {
         let name = kind.as_str();
-        let total = texts.money(order.total);
+        let total = texts.money(match kind {
+            Kind::Placed => order.total,
+            _ => order.current_total,
+        });
         let withdrawn = order.withdrawal.as_ref();
         let date = withdrawn.map_or_else(String::new, |withdrawal| {
             texts.date_in(withdrawal.at, order.zone.as_ref())
@@ -310,17 +368,20 @@ impl Letter {
         // The receipt has the items and the total.
         let (receipt, items) = match kind {
             Kind::Placed => (order.receipt.rows(texts), Vec::new()),
-            _ => (Vec::new(), order.items),
+            _ => (order.credit.rows(texts), order.items),
         };
-        if receipt.is_empty() {
-            facts.push(fact("total", total));
+        if kind != Kind::Placed {
+            let is_lowered = order.current_total != order.total;
+            facts.push(fact(
+                if is_lowered { "current-total" } else { "total" },
+                total,
+            ));
+            facts.extend(order.due.map(|due| fact("amount-due", texts.money(due))));
         }
         if let Some((carrier, number)) = order.tracking {
             facts.extend([fact("carrier", carrier), fact("tracking", number)]);
         }
-        let refund = order
-            .refund
-            .map(|(amount, is_paid)| (if is_paid { "refund" } else { "not-charged" }, amount));
+        let refund = order.refund.into_iter();
         facts.extend(refund.map(|(key, amount)| fact(key, texts.money(amount))));
         let sms = [
             ("shop", shop),
@@ -651,10 +712,15 @@ impl Letter {
                 quantity: 2,
             }],
             total: Money::new(3_998, Currency::EUR),
+            current_total: Money::new(3_998, Currency::EUR),
+            due: None,
             receipt: Receipt::sample(),
+            credit: Receipt::default(),
             tracking: matches!(kind, Kind::Shipped | Kind::Tracked)
                 .then(|| ("DHL".to_owned(), "JD014600003".to_owned())),
-            refund: has_refund.then_some((Money::new(1_999, Currency::EUR), true)),
+            refund: Vec::from_iter(
+                has_refund.then_some(("refund", Money::new(1_999, Currency::EUR))),
+            ),
             link: Some("https://shop.example/orders/1/track?token=sample".to_owned()),
             withdrawal,
             zone: None,

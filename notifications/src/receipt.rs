@@ -1,6 +1,6 @@
-//! What an order costs, row by row, for the message that confirms it.
+//! What an order costs, or what a refund gives back, row by row.
 
-use orders_api::{Cost, Deduction, NO_SHIPPING, Order};
+use orders_api::{Cost, Deduction, NO_SHIPPING, Order, RefundBreakdown, RefundItem};
 use serde::Serialize;
 use storefront_types::{Currency, Money};
 
@@ -9,6 +9,7 @@ use crate::texts::Texts;
 const DISCOUNT: &str = "discount";
 const DELIVERY: &str = "delivery";
 const TOTAL: &str = "total";
+const CREDIT: &str = "credit";
 
 #[derive(Clone, Debug)]
 enum Name {
@@ -20,7 +21,7 @@ enum Name {
     Named(&'static str, String),
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub(crate) struct Receipt(Vec<(Name, Money)>);
 
 /// A row in the language of the message.
@@ -88,6 +89,28 @@ impl Receipt {
         Self(goods.chain(parts).collect())
     }
 
+    pub(crate) fn of_refund(order: &Order, refund: &RefundBreakdown) -> Self {
+        let money = |amount| Money::new(amount, order.cost.total.currency());
+        let items = refund.items().into_iter().map(|(row, _)| {
+            let mut lines = order.lines.iter();
+            let name = match lines.find(|line| row.sku.as_ref() == Some(&line.sku)) {
+                Some(line) if row.quantity == 0 => Name::Named("reduction", line.title.clone()),
+                Some(line) => Name::Goods(line.title.clone(), row.quantity, 0),
+                None if row.item == RefundItem::Fee => Name::Part("fee"),
+                None => Name::Part(DELIVERY),
+            };
+            (name, money(row.amount))
+        });
+        let sums = [
+            (CREDIT, refund.total()),
+            ("credit-tax", refund.tax()),
+            ("retained", refund.retained()),
+        ];
+        let sums = sums.into_iter().filter(|(_, amount)| *amount != 0);
+        let sums = sums.map(|(key, amount)| (Name::Part(key), money(amount)));
+        Self(items.chain(sums).collect())
+    }
+
     /// For the preview of a message.
     pub(crate) fn sample() -> Self {
         let euros = |cents| Money::new(cents, Currency::EUR);
@@ -113,7 +136,7 @@ impl Receipt {
                 Name::Named(key, names) => format!("{} ({names})", texts.get(key, &[])),
             },
             amount: texts.money(*amount),
-            is_total: matches!(name, Name::Part(TOTAL)),
+            is_total: matches!(name, Name::Part(TOTAL | CREDIT)),
         };
         self.0.iter().map(row).collect()
     }

@@ -15,6 +15,7 @@ mod push;
 mod query_errors;
 mod queues;
 mod receipts;
+mod refunds;
 mod requests;
 mod running;
 mod seller_notices;

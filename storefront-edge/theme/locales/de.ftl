@@ -550,6 +550,7 @@ refund-pending = Erstattung unterwegs
 refund-done = Erstattet
 refund-by_hand = Erstattung in Arbeit
 refund-nothing_taken = Nicht abgebucht
+refund-to-gift-card = (auf Ihren Gutschein)
 cancel-order = Diese Bestellung stornieren
 cancel-rest = Alles stornieren, was noch nicht unterwegs ist
 cancel-why = Das lässt sich nicht rückgängig machen. Was Sie für diese Artikel bezahlt haben, senden wir zurück.

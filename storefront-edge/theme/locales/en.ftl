@@ -562,6 +562,7 @@ refund-pending = Refund pending
 refund-done = Refunded
 refund-by_hand = Refund in progress
 refund-nothing_taken = Not charged
+refund-to-gift-card = (to your gift card)
 cancel-order = Cancel order
 cancel-rest = Cancel unshipped items
 cancel-why = You cannot undo this. We will refund what you paid for these items.
