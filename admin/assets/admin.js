@@ -3,7 +3,18 @@
   const t = (id) => globalThis.texts?.[id] ?? id;
   const all = (selector, root = document) => [...root.querySelectorAll(selector)];
 
-  // Shows why a form was refused, beside what the person typed.
+  const sums = (rows) => {
+    const table = document.createElement("table");
+    table.className = "sums";
+    for (const [name, amount] of rows) {
+      const row = table.insertRow();
+      row.appendChild(Object.assign(document.createElement("th"), { scope: "row", textContent: name }));
+      row.insertCell().textContent = amount;
+    }
+    return table;
+  };
+
+  // Shows why a form was refused, or what it would refund, beside what the person typed.
   const explain = (form, problem) => {
     form.querySelector("[data-problem]")?.remove();
     const notice = document.createElement("div");
@@ -14,6 +25,7 @@
     const add = (name, text) => notice.appendChild(document.createElement(name)).append(text);
     add("h2", problem.title || t("script-failed"));
     add("p", problem.detail || t("script-try-again"));
+    if (problem.rows?.length) notice.append(sums(problem.rows));
     for (const text of problem.facts || []) add("p", text);
     for (const text of problem.news || []) add("p", `${text} ${t("script-keep-yours")}`);
     const version = form.elements._version;
@@ -58,16 +70,9 @@
   };
 
   const showQuote = (form, { rows, reasons }) => {
-    const table = document.createElement("table");
-    table.className = "sums";
-    for (const [name, amount] of rows) {
-      const row = table.insertRow();
-      row.appendChild(Object.assign(document.createElement("th"), { scope: "row", textContent: name }));
-      row.insertCell().textContent = amount;
-    }
     const list = document.createElement("ul");
     for (const reason of reasons || []) list.appendChild(document.createElement("li")).textContent = reason;
-    form.querySelector("#quote").replaceChildren(table, list);
+    form.querySelector("#quote").replaceChildren(sums(rows), list);
   };
 
   const answers = new WeakMap();
@@ -120,6 +125,7 @@
       if (answer.status === 401) return location.assign("/sign-in");
       const told = await answer.json();
       if (!answer.ok) return explain(form, told);
+      if (told.confirm) return explain(form, told.confirm);
       if (told.quote?.sentence) {
         form.querySelector("#quote").textContent = told.quote.sentence;
         return;

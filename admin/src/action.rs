@@ -1,5 +1,6 @@
 //! Handles form submissions: each form becomes one request to one admin API.
 
+mod confirmation;
 mod imported_stock;
 mod redirects;
 mod result;
@@ -91,6 +92,10 @@ pub(crate) async fn act(
     match done {
         Ok(Next::Page(response)) => response,
         Ok(Next::Quote(quote)) => Json(json!({"quote": quote})).into_response(),
+        Ok(Next::Confirm(confirmation)) => match form.filter(|_| !wants_json(&headers)) {
+            Some(form) => confirmation.page(&path, &form),
+            None => Json(json!({"confirm": confirmation})).into_response(),
+        },
         Ok(Next::Link(link)) => lead_to(link, &headers),
         Err(refused) => refuse(refused, &path, form.as_ref(), &headers),
     }
@@ -199,6 +204,7 @@ enum Next {
     Link(String),
     /// The price of a test cart. Only the script shows it.
     Quote(Value),
+    Confirm(Box<confirmation::Confirmation>),
     Page(Response),
 }
 
@@ -344,6 +350,9 @@ impl Sender<'_> {
             self.import_stock(form).await?;
             return Ok(Next::Link(next_page(form, "")));
         }
+        if let Some(confirmation) = self.confirmation(path, form).await? {
+            return Ok(Next::Confirm(Box::new(confirmation)));
+        }
         let counts = stock_counts::of(form).map_err(|wrong| unreadable(&wrong))?;
         if path == stock_counts::PATH || path == bulk_edit::PATH {
             if path == bulk_edit::PATH {
@@ -440,7 +449,16 @@ impl Sender<'_> {
             // Only the stock of the product changes, which another service has.
             return Ok(None);
         }
-        self.look_up(path, form, &mut content).await?;
+        self.complete(path, form, &mut content).await?;
+        let version = form.get("_version").map(str::to_owned);
+        self.command(&method, path, form.get("_key"), version, &content)
+            .await
+            .map(Some)
+    }
+
+    /// Adds to the JSON of a form what its fields only name, and refuses an empty choice.
+    async fn complete(&self, path: &str, form: &Form, content: &mut Value) -> Result<(), Refused> {
+        self.look_up(path, form, content).await?;
         if let Some(list) = form
             .get("_some")
             .filter(|list| content[*list].as_array().is_some_and(Vec::is_empty))
@@ -452,12 +470,9 @@ impl Sender<'_> {
             .into());
         }
         if matches!(form.get("_for"), Some("ship" | "cancel")) {
-            add_versions(form, &mut content);
+            add_versions(form, content);
         }
-        let version = form.get("_version").map(str::to_owned);
-        self.command(&method, path, form.get("_key"), version, &content)
-            .await
-            .map(Some)
+        Ok(())
     }
 
     /// Sends JSON. `version` is the one of the object that the person has seen.

@@ -10,6 +10,7 @@ field-add = Neue Tags
 field-address = Adresse
 field-alt = Bildbeschreibung
 field-amount = Betrag
+field-deduction = Abzug
 field-backorder_days = Vorlauf in Tagen
 field-back = Betrag
 field-balance = Betrag

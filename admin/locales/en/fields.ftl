@@ -10,6 +10,7 @@ field-add = Add
 field-address = Address
 field-alt = Alt text
 field-amount = Amount
+field-deduction = Deduction
 field-backorder_days = Backorder days
 field-back = Amount
 field-balance = Amount

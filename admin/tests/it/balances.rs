@@ -54,7 +54,7 @@ async fn each_form_that_moves_money_or_stock_names_its_version() {
         ("lines/#0/quantity:number!", "1"),
         ("already_refunded/#0/quantity:number", "0"),
     ];
-    shop.submit_on(&page, "/do/orders/7/refund", &typed).await;
+    shop.confirm_on(&page, "/do/orders/7/refund", &typed).await;
     let sent = shop.got("POST orders/7/refund").unwrap();
     assert_eq!(
         sent["already_refunded"],

@@ -130,7 +130,7 @@ async fn an_unclear_amount_is_asked_for_and_nothing_is_lost() {
     ] {
         asked.has(part);
     }
-    let done = shop.submit_on(&asked, form, &[(amount, "1,000")]).await;
+    let done = shop.confirm_on(&asked, form, &[(amount, "1,000")]).await;
     assert_eq!(done.location(), "/orders/5", "{done}");
     let got = shop.got("POST orders/5/refund").unwrap();
     assert_eq!(

@@ -24,6 +24,7 @@ mod operations;
 mod order_rules;
 mod payment_methods;
 mod payouts;
+mod refunds;
 mod relay;
 mod reports;
 #[path = "../../src/pages/routes.rs"]

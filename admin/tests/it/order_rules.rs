@@ -39,9 +39,9 @@ async fn an_order_shows_what_is_left_to_do() {
         page.has(text);
     }
     assert!(!page.text.contains("credit-note-3.pdf"));
+    shop.submit_on(&page, "/do/orders/7/ship", &[]).await;
+    shop.confirm_on(&page, "/do/orders/7/refund", &[]).await;
     for (command, units) in [("ship", 4), ("refund", 1)] {
-        shop.submit_on(&page, &format!("/do/orders/7/{command}"), &[])
-            .await;
         let sent = shop.got(&format!("POST orders/7/{command}")).unwrap();
         assert_eq!(sent["lines"][0]["quantity"], units);
     }

@@ -104,6 +104,18 @@ impl Shop {
         self.post(target, fields).await
     }
 
+    /// Submits a form that refunds money, and confirms its preview.
+    pub(crate) async fn confirm_on(
+        &self,
+        page: &Reply,
+        target: &str,
+        typed: &[(&str, &str)],
+    ) -> Reply {
+        let preview = self.submit_on(page, target, typed).await;
+        preview.has("name=\"_confirmed\"");
+        self.submit_on(&preview, target, &[]).await
+    }
+
     pub(crate) async fn post(&self, target: &str, fields: Vec<(String, String)>) -> Reply {
         readable(self.browser.form(target, fields).await)
     }

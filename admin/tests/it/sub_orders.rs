@@ -21,7 +21,7 @@ async fn the_first_page_cancels_a_late_part() {
     shop.services().has_sellers = true;
     let home = shop.open("/").await;
     home.has("Oil Mill is late.");
-    shop.submit_on(&home, "/do/orders/1/cancel", &[]).await;
+    shop.confirm_on(&home, "/do/orders/1/cancel", &[]).await;
     assert_eq!(
         shop.got("POST orders/1/cancel").unwrap()["seller"],
         "oilmill"
@@ -44,8 +44,11 @@ async fn the_owner_ships_the_own_goods_and_says_who_pays_a_refund() {
     let shop = Shop::start(&[("GET orders/1", 200, detail)]).await;
     let page = shop.open("/orders/1").await;
     let send = async |command: &str, typed: &[(&str, &str)]| {
-        shop.submit_on(&page, &format!("/do/orders/1/{command}"), typed)
-            .await;
+        let target = format!("/do/orders/1/{command}");
+        match command {
+            "ship" => shop.submit_on(&page, &target, typed).await,
+            _ => shop.confirm_on(&page, &target, typed).await,
+        };
         shop.got(&format!("POST orders/1/{command}")).unwrap()
     };
     assert_eq!(

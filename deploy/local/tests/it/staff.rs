@@ -154,9 +154,14 @@ impl Dashboard {
         let body: Vec<_> = fields
             .map(|(name, value)| format!("{name}={}", value.replace(' ', "+")))
             .collect();
-        let request = self
-            .0
-            .encoded_form(&format!("/do{target}"), &body.join("&"));
-        self.page(request.await.expect(303).location()).await
+        let body = body.join("&");
+        let target = format!("/do{target}");
+        let mut reply = self.0.encoded_form(&target, &body).await;
+        // A form that refunds money shows its preview first.
+        if reply.status == 200 {
+            let confirmed = format!("{body}&_confirmed={}", field(&reply.text, "_confirmed"));
+            reply = self.0.encoded_form(&target, &confirmed).await;
+        }
+        self.page(reply.expect(303).location()).await
     }
 }

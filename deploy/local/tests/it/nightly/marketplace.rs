@@ -329,7 +329,10 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     shopper.press("main form .button");
     shopper.sees(&order, "Oil Mill Lane 1").await;
     oilmill.open(&order);
-    oilmill.press("#refund .primary");
+    oilmill.click("#refund .primary");
+    let preview = "!!document.querySelector('#refund .sums')";
+    oilmill.page.wait("the preview", preview);
+    oilmill.press("#refund [name=_confirmed]");
 
     // The oil mill got 50.00 less 10 % with 19 % tax. The commission went back with the oil.
     assert_eq!(

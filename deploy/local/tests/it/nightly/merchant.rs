@@ -284,6 +284,8 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         &[("#refund input[type=number]", "1")],
         "#refund .primary",
     );
+    page.wait("the preview", "!!document.querySelector('#refund .sums')");
+    submit(&mut page, &[], "#refund [name=_confirmed]");
     end_the_delay(&mut page);
     page.wait(
         "the refund",

@@ -273,10 +273,9 @@ fn invite_a_packer(merchant: &mut Merchant) {
     merchant.needed("invite a packer", 3, 3);
 }
 
-fn refund(merchant: &mut Merchant, amount: &str) {
+fn type_refund(merchant: &mut Merchant, amount: &str) {
     merchant.click("details:has(#back) summary");
     merchant.fill("#back", amount);
-    merchant.follow("details:has(#back) button");
 }
 
 /// Without scripts, and with a mistake first.
@@ -284,16 +283,22 @@ fn refund_for_a_late_parcel(merchant: &mut Merchant) {
     let scripts = "Emulation.setScriptExecutionDisabled";
     merchant.page.send(scripts, json!({"value": true}));
     merchant.find(&format!("030 12345{LATE}"));
-    refund(merchant, "15");
+    type_refund(merchant, "15");
+    merchant.follow("details:has(#back) button");
+    merchant.sees("h1", "15.00");
+    merchant.follow("form .primary");
     merchant.sees("[data-work]", "15.00");
-    merchant.needed("refund an amount", 3, 2);
+    merchant.needed("refund an amount", 4, 2);
     merchant.follow(STOP);
     merchant.page.send(scripts, json!({"value": false}));
     merchant.sees("#done", "Stopped");
-    refund(merchant, "1.50");
+    type_refund(merchant, "1.50");
+    merchant.click("details:has(#back) button");
+    merchant.sees("[data-problem] .sums", "1.50");
+    merchant.follow("[name=_confirmed]");
     merchant.follow("form[action$='/start'] button");
     merchant.sees(".timeline", "1.50 will be refunded");
-    merchant.needed("stop it, and refund another one at once", 4, 1);
+    merchant.needed("stop it, and refund another one at once", 5, 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
