@@ -89,16 +89,16 @@ fn open(record: &Record) -> i64 {
     let quote = &record.quote;
     // The amount of each entry, and what it waived.
     let mut entries: BTreeMap<i32, (i64, i64)> = BTreeMap::new();
+    // Without what went to gift cards.
     let mut refunded = 0;
     let open = |entries: &BTreeMap<i32, (i64, i64)>, refunded: i64| {
-        // Gift cards get their part of a refund first.
-        let owed = quote.to_pay.min(quote.total - refunded);
+        let owed = quote.to_pay - refunded;
         let received: i64 = entries.values().map(|entry| entry.0).sum();
         let waived: i64 = entries.values().map(|entry| entry.1).sum();
         (owed - waived).max(0) - received
     };
-    for (transition, change) in &record.transitions {
-        refunded += change.refund;
+    for ((transition, change), cards) in record.transitions.iter().zip(record.to_gift_cards()) {
+        refunded += change.refund - cards;
         if let Some(version) = change.reverses {
             entries.remove(&version);
             continue;

@@ -206,6 +206,26 @@ pub(super) struct Change {
     pub(super) reverses: Option<i32>,
     /// Without it, cancelled and returned units are first those that were refunded before.
     pub(super) covers: Option<Covers>,
+    /// Releases up to `2eb37e8e` did not store it.
+    pub(super) breakdown: Option<Breakdown>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct Breakdown {
+    pub(super) rows: Vec<RefundRow>,
+    /// What the provider had refunded before.
+    pub(super) offset: i64,
+    pub(super) to_gift_cards: i64,
+    pub(super) to_payment: i64,
+    pub(super) not_charged: i64,
+}
+
+#[derive(Debug, Deserialize)]
+pub(super) struct RefundRow {
+    /// `None` for shipping and fee.
+    pub(super) sku: Option<String>,
+    pub(super) amount: i64,
+    pub(super) retained: i64,
 }
 
 #[derive(Debug, Default, Deserialize)]
@@ -297,6 +317,29 @@ impl Record {
     pub(super) fn first(&self, kind: ChangeKind) -> Option<&Transition> {
         let mut all = self.transitions.iter();
         all.find_map(|(transition, change)| (change.kind == kind).then_some(transition))
+    }
+
+    /// What each change has to give to gift cards: all that they can take of the money that the provider
+    /// had not refunded before.
+    pub(super) fn to_gift_cards(&self) -> impl Iterator<Item = i64> {
+        let cards = self.quote.total - self.quote.to_pay;
+        let mut refunded = 0;
+        let mut given = 0;
+        self.transitions.iter().map(move |(_, change)| {
+            let part = match &change.breakdown {
+                Some(breakdown) => (cards - given).min(change.refund - breakdown.offset),
+                None => (cards - refunded).min(change.refund),
+            };
+            refunded += change.refund;
+            given += part.max(0);
+            part.max(0)
+        })
+    }
+
+    pub(super) fn refund_rows(&self) -> impl Iterator<Item = &RefundRow> {
+        let changes = self.transitions.iter();
+        let breakdowns = changes.filter_map(|(_, change)| change.breakdown.as_ref());
+        breakdowns.flat_map(|breakdown| &breakdown.rows)
     }
 
     pub(super) fn effects_of(&self, kind: &str) -> impl Iterator<Item = &(Effect, Body)> {

@@ -1,4 +1,5 @@
-//! Each refund in an order's history goes back once: to its gift cards first, and then to the payment.
+//! Each refund in an order's history goes back once: what the provider has refunded counts first, then its
+//! gift cards get their part, and then the payment.
 
 use std::collections::BTreeMap;
 
@@ -7,15 +8,18 @@ use storefront_types::GIFT_CARD_PREFIX;
 
 use super::{
     history::History,
-    record::{ChangeKind, Record, Supply},
+    record::{ChangeKind, Line, Record, Supply},
 };
 
 pub(super) fn check(record: &Record, history: &History) -> impl Iterator<Item = Violation> + use<> {
     let changes = record.transitions.iter();
     let refunded: i64 = changes.map(|(_, change)| change.refund).sum();
+    let cards: i64 = record.to_gift_cards().sum();
     let amounts = sum(record, refunded)
-        .or_else(|| to_cards(record, refunded))
-        .or_else(|| to_payment(record, refunded))
+        .or_else(|| breakdowns(record))
+        .or_else(|| lines(record, history))
+        .or_else(|| to_cards(record, cards))
+        .or_else(|| to_payment(record, refunded - cards))
         .or_else(|| for_units(record, history, refunded));
     let amounts = amounts.map(|what| record.violation("wrong_refund", what));
     amounts.into_iter().chain(pending(record))
@@ -30,8 +34,46 @@ fn sum(record: &Record, refunded: i64) -> Option<String> {
         .then(|| format!("it is cancelled, but its history refunds {refunded} of {total}"))
 }
 
-/// The shopper pays for exactly the units that she keeps, less the amounts that staff chose. Shipping
-/// and fee may have gone back or not, until the last unit has.
+/// The rows and the destinations of each refund add up to it.
+fn breakdowns(record: &Record) -> Option<String> {
+    for ((transition, change), cards) in record.transitions.iter().zip(record.to_gift_cards()) {
+        let Some(refund) = &change.breakdown else {
+            continue;
+        };
+        let rows: i64 = refund.rows.iter().map(|row| row.amount).sum();
+        let sent = refund.offset + refund.to_gift_cards + refund.to_payment + refund.not_charged;
+        if rows != change.refund || sent != change.refund || refund.to_gift_cards != cards {
+            return Some(format!(
+                "its change {} refunds {}, of which {cards} are for gift cards, but has {refund:?}",
+                transition.version, change.refund
+            ));
+        }
+    }
+    None
+}
+
+/// No line gives back more than its price. With its last unit, it has given back all that staff did not
+/// retain, unless a release has refunded some of it.
+fn lines(record: &Record, history: &History) -> Option<String> {
+    let mut changes = record.transitions.iter().map(|(_, change)| change);
+    let has_all_rows = changes.all(|change| change.refund == 0 || change.breakdown.is_some());
+    history.lines(record).find_map(|(line, state)| {
+        let own = || {
+            let rows = record.refund_rows();
+            rows.filter(|row| row.sku.as_ref() == Some(&line.sku))
+        };
+        let refunded: i64 = own().map(|row| row.amount).sum();
+        let retained: i64 = own().map(|row| row.retained).sum();
+        let has_ended = has_all_rows && state.refunded == line.quantity;
+        (refunded > line.total || (has_ended && refunded + retained < line.total)).then(|| {
+            let Line { sku, total, .. } = line;
+            format!("it refunds {refunded} and retains {retained} for {sku}, which cost {total}")
+        })
+    })
+}
+
+/// The shopper pays for exactly the units that she keeps, less the amounts that staff chose, plus those
+/// that they retained. Shipping and fee may have gone back or not, until the last unit has.
 fn for_units(record: &Record, history: &History, refunded: i64) -> Option<String> {
     let quote = &record.quote;
     let mut units = 0;
@@ -52,20 +94,22 @@ fn for_units(record: &Record, history: &History, refunded: i64) -> Option<String
         .lines
         .iter()
         .any(|line| line.supply == Supply::GiftCard);
+    let has_rows = record.refund_rows().next().is_some();
     let at_least = match () {
         () if is_whole => quote.total,
-        // An amount may have used up what was left of one sub-order, or of the goods beside gift cards.
-        () if !quote.parts.is_empty() || sells_cards => units.max(chosen),
+        // An amount may have used up what was left of a line, of one sub-order, or of the goods beside
+        // gift cards.
+        () if has_rows || !quote.parts.is_empty() || sells_cards => units.max(chosen),
         () => quote.total.min(units + chosen),
     };
+    let at_least = at_least - record.refund_rows().map(|row| row.retained).sum::<i64>();
     (!(at_least..=units + chosen + services).contains(&refunded)).then(|| {
         format!("its history refunds {refunded}, but its refunded units cost {units}, and staff chose to refund {chosen}")
     })
 }
 
-fn to_cards(record: &Record, refunded: i64) -> Option<String> {
+fn to_cards(record: &Record, mut left: i64) -> Option<String> {
     let mut cards: BTreeMap<&str, (i64, i64)> = BTreeMap::new();
-    let mut left = refunded;
     for card in &record.quote.gift_cards {
         let due = card.amount.min(left);
         cards.entry(&card.id).or_default().0 += due;
@@ -82,9 +126,8 @@ fn to_cards(record: &Record, refunded: i64) -> Option<String> {
     ))
 }
 
-fn to_payment(record: &Record, refunded: i64) -> Option<String> {
+fn to_payment(record: &Record, due: i64) -> Option<String> {
     let quote = &record.quote;
-    let due = (refunded - (quote.total - quote.to_pay)).max(0);
     let payment = record.payment.as_ref();
     let is_captured = payment.is_some_and(|payment| payment.state == "captured");
     let refunds = record.effects_of("refund").filter(|(effect, _)| {

@@ -12,12 +12,12 @@ use crate::{
     stores::receive,
 };
 
-const JAR: &str = "seller:potter:JAR";
+pub(super) const JAR: &str = "seller:potter:JAR";
 
 /// More than the test sells of anything.
 const UNITS: u32 = 200;
 
-const CARD: &str = "pm_card_visa";
+pub(super) const CARD: &str = "pm_card_visa";
 
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Sale {
@@ -66,7 +66,7 @@ impl Sale {
     ];
 }
 
-fn euros(amount: i64) -> Value {
+pub(super) fn euros(amount: i64) -> Value {
     json!({"amount": amount, "currency": "EUR"})
 }
 
