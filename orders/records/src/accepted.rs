@@ -2,7 +2,7 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
-use std::cell::RefCell;
+use std::{cell::RefCell, collections::BTreeSet};
 
 use inventory_api::{MAX_MEMO_BYTES, Memo, Reservation};
 use orders_api::{Address, Contact, Order, OrderLine, OrderStatus, order_number};
@@ -39,6 +39,9 @@ pub struct AcceptedOrder {
     pub priced: Priced,
     /// The title of each line.
     pub titles: Vec<String>,
+    /// Goods that need no shipping, such as a course. PostgreSQL has them as a member of the price.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub no_shipping: BTreeSet<Sku>,
     /// The codes and the ids of the gift cards that the cart had.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub codes: Vec<String>,

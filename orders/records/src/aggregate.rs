@@ -4,6 +4,8 @@ mod balance;
 mod preview;
 mod sub_orders;
 
+use std::collections::BTreeSet;
+
 use catalog_api::Supply;
 use orders_api::{
     Address, Contact, EffectState, HistoryEntry, Order, OrderDetail, OrderLine, OrderStatus,
@@ -43,6 +45,7 @@ pub struct OrderAggregate {
     pub titles: Vec<String>,
     /// In the order of the refunds.
     pub credits: Vec<Credit>,
+    no_shipping: BTreeSet<Sku>,
     history: Vec<HistoryEntry>,
     effects: Vec<EffectRow>,
     payment: Option<PaymentRow>,
@@ -116,6 +119,7 @@ pub(crate) async fn lock(sql: &mut PgConnection, id: OrderId) -> Result<(), sqlx
 /// The row of the order `asked.id`, as a lateral subquery. The limit keeps it a lookup by key.
 pub(crate) const ASKED_ORDER: &str = "
     select id, shopper_id, price, delivery_address, contact, contact_version, placed_at,
+        coalesce(price -> 'no_shipping', '[]') as no_shipping,
         array(select title from order_item where order_id = asked.id and position > 0 order by position) as titles,
         array(select to_jsonb(done) from
             (select version, change, status, actor, reason, at from order_transition where order_id = asked.id) done
@@ -153,6 +157,7 @@ impl OrderAggregate {
     /// Decodes a row of [`ASKED_ORDER`]. It does not say which gift cards are used.
     pub(crate) fn decode(order: &PgRow) -> Result<Self, sqlx::Error> {
         let Json::<Priced>(priced) = order.try_get("price")?;
+        let Json::<BTreeSet<Sku>>(no_shipping) = order.try_get("no_shipping")?;
         let Json(address) = order.try_get("delivery_address")?;
         let contact: Option<Json<Contact>> = order.try_get("contact")?;
         let history: Vec<Json<TransitionRow>> = order.try_get("history")?;
@@ -161,7 +166,8 @@ impl OrderAggregate {
         let mut aggregate = Self {
             id: OrderId::new(order.try_get("id")?),
             shopper: ShopperId::new(order.try_get("shopper_id")?),
-            state: OrderState::placed(&priced),
+            state: OrderState::placed(&priced).with_services(&no_shipping),
+            no_shipping,
             priced,
             placed_at: order.try_get("placed_at")?,
             address,
@@ -208,7 +214,7 @@ impl OrderAggregate {
             reason: entry.reason,
             at: entry.at,
         });
-        self.state = OrderState::placed(&self.priced);
+        self.state = OrderState::placed(&self.priced).with_services(&self.no_shipping);
         self.credits.clear();
         self.replay(earlier.chain([row]))
     }
@@ -220,7 +226,8 @@ impl OrderAggregate {
             shopper: order.shopper,
             priced: order.priced.clone(),
             placed_at: order.placed_at(),
-            state: OrderState::placed(&order.priced),
+            state: OrderState::placed(&order.priced).with_services(&order.no_shipping),
+            no_shipping: order.no_shipping.clone(),
             address: order.address.clone(),
             contact: order.contact.clone(),
             contact_version: ContactVersion::default(),

@@ -1,9 +1,10 @@
 //! Many orders as the columns of one SQL statement. Pure.
 
-use std::collections::HashSet;
+use std::collections::{BTreeSet, HashSet};
 
 use orders_outbox::{Line, OrderEvent, OrderPlaced, OutboxRow};
-use orders_pricing::QuoteLine;
+use orders_pricing::{Priced, QuoteLine};
+use serde::Serialize;
 use storefront_types::{Money, OrderId, Sku};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -43,6 +44,15 @@ pub(crate) struct OrderColumns {
     pub(crate) placed: Vec<OffsetDateTime>,
     /// The data of each order's event, as JSON.
     pub(crate) events: Vec<String>,
+}
+
+/// `shop_order.price`.
+#[derive(Serialize)]
+struct StoredPrice<'a> {
+    #[serde(flatten)]
+    priced: &'a Priced,
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    no_shipping: &'a BTreeSet<Sku>,
 }
 
 /// The columns of `order_item`.
@@ -104,9 +114,11 @@ pub(crate) fn columns<'a>(
             .push(content.key.as_ref().map(|key| key.as_str().to_owned()));
         orders.totals.push(total.amount());
         orders.currencies.push(currency.as_str().to_owned());
-        orders
-            .prices
-            .push(json(serde_json::to_string(&content.priced))?);
+        let price = StoredPrice {
+            priced: &content.priced,
+            no_shipping: &content.no_shipping,
+        };
+        orders.prices.push(json(serde_json::to_string(&price))?);
         orders.contacts.push(
             content
                 .contact

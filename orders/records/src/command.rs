@@ -280,7 +280,7 @@ pub struct Covers {
     /// nothing stays paid.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) units: Vec<Units>,
-    /// The sub-orders whose shipping goes back while they still have digital goods. `None`: the shop.
+    /// The sub-orders whose shipping goes back while they still have goods that need none. `None`: the shop.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) shipping: Vec<Option<SellerId>>,
     /// The units whose price an amount lowers, if staff named them.

@@ -25,6 +25,8 @@ mod tests;
 mod tracking;
 mod withdrawal;
 
+use std::collections::BTreeSet;
+
 use catalog_api::Supply;
 use orders_api::{LineUnits, NO_SHIPPING, OrderStatus, RefundBreakdown};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
@@ -63,6 +65,7 @@ pub struct LineState {
     reduced: u32,
     reduction: i64,
     pub supply: Supply,
+    needs_shipping: bool,
     /// Gift cards that cannot come back, because they have paid for other orders.
     pub used: u32,
 }
@@ -172,6 +175,7 @@ impl OrderState {
             reduced: 0,
             reduction: 0,
             supply: line.supply,
+            needs_shipping: !line.supply.is_digital(),
             used: 0,
         };
         Self {
@@ -200,6 +204,14 @@ impl OrderState {
             ready_at: None,
             sub_orders: sub_orders::of(quote),
         }
+    }
+
+    /// Marks the goods that need no shipping. Only new refunds depend on them.
+    pub(crate) fn with_services(mut self, services: &BTreeSet<Sku>) -> Self {
+        for line in &mut self.lines {
+            line.needs_shipping &= !services.contains(&line.sku);
+        }
+        self
     }
 
     /// Units that the shopper gets in the end, shipped units, and returned units.

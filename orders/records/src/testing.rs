@@ -68,6 +68,7 @@ pub fn accepted(shopper: u128, lines: &[(&str, u32, i64)]) -> AcceptedOrder {
             .iter()
             .map(|line| format!("Title of {}", line.sku))
             .collect(),
+        no_shipping: BTreeSet::new(),
         priced,
         codes: Vec::new(),
         placed_at_ms: 1_000,

@@ -49,6 +49,28 @@ async fn pay_and_ship(staff: &Staff, id: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn shipping_goes_back_when_only_a_service_remains() {
+    let (running, orders) = Running::with_stock().await;
+    let staff = as_owner(&orders);
+    let rates = json!({"currency": "USD", "rates": [{"price": 800}]});
+    edit(&staff, "shipping/standard", rates).await.expect(200);
+    orders.run_job("settings").await;
+    let course = json!({"state": "published", "title": "Course", "handle": "course",
+        "variants": {"COURSE": {"price": dollars(6_000), "no_shipping": true}}});
+    running.merchant.post("products", course).await.expect(201);
+    running.receive("COURSE", "eu-1", 5).await;
+    let shopper = new_guest(&orders);
+    shopper.fill(&[("COURSE", 1), ("LAMP", 1)]).await;
+    let order = buy(&shopper, &super::quotes::quote(&shopper, "DE").await).await;
+    let id = order["id"].as_str().unwrap();
+    pay_and_ship(&staff, id).await;
+    let lamp = json!({"lines": lamps(1), "goods": "restock"});
+    let rows = &refund(&staff, id, "refund", lamp).await["rows"];
+    assert_eq!(rows[1]["item"], "shipping", "{rows}");
+    assert_eq!(rows[1]["amount"], 800, "{rows}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_refund_for_a_line_has_its_tax_rate_and_lowers_the_refund_of_its_return() {
     let (running, orders) = Running::with_stock().await;
     let staff = as_owner(&orders);

@@ -85,7 +85,7 @@ impl OrderState {
 
     fn needs_shipping(&self, seller: Option<&SellerId>) -> bool {
         let mut lines = self.lines_of(seller);
-        lines.any(|line| !line.supply.is_digital() && !line.is_refunded())
+        lines.any(|line| line.needs_shipping && !line.is_refunded())
     }
 
     fn unrefunded(&self, seller: Option<&SellerId>) -> Vec<Units> {

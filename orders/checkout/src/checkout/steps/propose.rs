@@ -206,6 +206,7 @@ impl Checkouts {
         let time_zone = self.time_zone.as_ref();
         let time_zone = time_zone.filter(|_| priced.quote.pay_later.is_some());
         let lines = priced.quote.lines.iter();
+        let services = cart.lines.iter().filter(|line| line.attributes.no_shipping);
         let order = AcceptedOrder {
             shopper: asked.owner.shopper,
             key: asked.key.clone(),
@@ -213,6 +214,7 @@ impl Checkouts {
             wants_news: self.wants_news,
             address: request.delivery_address.clone(),
             titles: lines.map(|line| cart.title_of(&line.sku)).collect(),
+            no_shipping: services.map(|line| line.sku.clone()).collect(),
             priced: Priced {
                 quote: priced.quote.into_stored(),
                 language: self.language.as_deref().map(str::to_owned),
