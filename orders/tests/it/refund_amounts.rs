@@ -122,6 +122,11 @@ async fn staff_keep_the_shipping_and_deduct_for_damage_but_not_the_shipping_of_a
     act(&packer, &id, "refund/preview", &keep).await.expect(403);
     let stale = act(&staff, &id, "refund/preview", &keep).if_match(1);
     stale.await.expect(412);
+    let nowhere =
+        json!({"lines": [{"sku": "LAMP", "quantity": 1, "restock": true, "location": "virtual"}]});
+    act(&staff, &id, "return/preview", nowhere)
+        .await
+        .expect(400);
     let mut both = keep.clone();
     both["amount"] = dollars(100);
     act(&staff, &id, "refund", both).new_key().await.expect(400);

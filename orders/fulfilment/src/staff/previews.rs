@@ -65,6 +65,7 @@ impl App {
             seen: seen_version(&headers)?,
         };
         self.check_seen(&request).await?;
+        self.check_return_locations(&request).await?;
         let mut shown = preview(&self.current(request.order).await?, &request.command)?;
         // A refund in the provider's dashboard would count first.
         if shown.breakdown.to_payment + shown.breakdown.to_gift_cards > 0 {
