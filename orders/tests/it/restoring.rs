@@ -1,7 +1,7 @@
 //! A backup that was restored into a new PostgreSQL server, whose transaction ids begin again.
 
 use sqlx::{Executor, PgConnection};
-use test_support::TestRedis;
+use test_support::{TestRedis, until};
 
 use super::running::{Running, new_guest};
 
@@ -24,6 +24,12 @@ async fn after_a_restore_into_a_new_server_a_new_order_causes_its_event_in_each_
     let us_redis = TestRedis::start(us_folder.path());
     let us_url = us_redis.url();
     let us = running.orders_in("us", &us_url, None, &[]).await;
+    // A sink gets the events from its registration on, and a relay registers in the background.
+    until("both sinks", async || {
+        let count = sqlx::query_scalar::<_, i64>("select count(*) from outbox_sink");
+        count.fetch_one(&mut running.sql().await).await.unwrap() == 2
+    })
+    .await;
     let old = new_guest(&eu).buy(&[("MUG", 1)]).await;
     running.until_event_of(&old).await;
     drop((eu, us));
