@@ -282,6 +282,7 @@ impl Objects {
         match operation.path.as_str() {
             "products" => json!({"title": "Jug", "owner": seller}),
             "products/{id}" => json!({"title": "Jug"}),
+            "products/{id}/supply" => json!({"variants": {sku: {"shipped": true}}}),
             "products/{id}/pictures" => json!("no picture"),
             "products/batch" => json!({"action": "archive", "items": [{"id": ids["products"].0}]}),
             "products/names" => json!({"skus": [sku], "tags": ["trade"]}),
