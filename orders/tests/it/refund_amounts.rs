@@ -139,6 +139,15 @@ async fn staff_keep_the_shipping_and_deduct_for_damage_but_not_the_shipping_of_a
     );
     let seen = packer.read(&format!("orders/{id}")).await;
     assert!(!seen.to_string().contains("to_payment"), "{seen}");
+    let own = shopper.read(&format!("/v1/orders/{id}")).await;
+    assert_eq!(own["refund_breakdowns"][0]["breakdown"], kept);
+
+    let id = place().await;
+    let all = json!({"lines": lamps(1), "goods": "discard", "refund_shipping": false, "deduction": dollars(2_000)});
+    let nothing = refund(&staff, &id, "refund", all).await;
+    assert_eq!(nothing["rows"][0]["retained"], 2_000);
+    let own = shopper.read(&format!("/v1/orders/{id}")).await;
+    assert_eq!(own["refund_breakdowns"][0]["breakdown"], nothing);
 
     let id = place().await;
     let said = json!({"lines": lamps(1), "name": "Ada", "contact": {"email": "ada@example.org"}});

@@ -2,6 +2,7 @@
 
 mod cart_pages;
 mod checkout_pages;
+mod credits;
 mod download_page;
 mod link_pages;
 mod order_pages;

@@ -7,7 +7,7 @@ use axum::{
     response::IntoResponse,
     routing::{get, post},
 };
-use serde_json::json;
+use serde_json::{Value, json};
 use test_support::{eventually, until};
 
 use super::{scripted::serve, shop::Shop};
@@ -172,6 +172,29 @@ async fn browsers_get_a_page_about_an_error_and_programs_a_problem_document() {
     page.has("wait a few seconds");
 }
 
+/// A price reduction, a return with a deduction whose shipping the shop keeps, and a return of
+/// which it keeps everything.
+fn breakdowns() -> Vec<Value> {
+    let row = |item: &str, quantity: u32, amount: i64, retained: i64| {
+        let sku = (item == "line").then_some("LAMP-S");
+        json!({"item": item, "sku": sku, "quantity": quantity, "tax_ppm": 250_000, "amount": amount, "tax": amount / 5, "retained": retained})
+    };
+    let refund = |rows: Vec<Value>| {
+        let breakdown = json!({"rows": rows, "offset": 0, "to_gift_cards": 0, "to_payment": 0, "not_charged": 0});
+        json!({"at": "2026-01-03T00:00:00Z", "breakdown": breakdown})
+    };
+    vec![
+        refund(vec![row("line", 0, 300, 0), row("shipping", 0, 50, 0)]),
+        refund(vec![
+            row("line", 1, 1_500, 500),
+            row("shipping", 0, 0, 600),
+            row("shipping", 0, 0, 200),
+            row("fee", 0, 100, 0),
+        ]),
+        refund(vec![row("line", 1, 0, 2_000)]),
+    ]
+}
+
 /// An `orders` that has one order in each status, named by the last digits of its id, and cancels
 /// none that was sent.
 async fn orders() -> String {
@@ -181,6 +204,7 @@ async fn orders() -> String {
         let parcel = json!({"number": 1, "carrier": "Post", "tracking": "T-77", "lines": [{"sku": "LAMP-S", "quantity": 1}], "shipped_at": "2026-01-02T00:00:00Z"});
         let price = json!({"amount": 4200, "currency": "USD"});
         json!({
+            "refund_breakdowns": if status == "shipped" { breakdowns() } else { vec![] },
             "id": id, "number": "7K2M9-4XQ0D", "status": status, "total": {"amount": 4360, "currency": "USD"}, "delivery_address": address, "placed_at": "2026-01-01T00:00:00Z",
             "lines": [{"sku": "LAMP-S", "quantity": 1, "unit_price": price}],
             "discounts": [{"id": "WINTER10", "amount": {"amount": 420, "currency": "USD"}}], "shipping_method": "next-day",
@@ -269,6 +293,37 @@ async fn an_order_says_where_it_stands_and_can_be_canceled_while_that_is_possibl
         "{all}"
     );
     no_link_is_dead(&shop, &all).await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_order_says_what_each_refund_gave_back_and_what_the_shop_retained() {
+    const ID: &str = "/orders/8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3";
+    let shop = Shop::start(NOBODY, &["--orders", &orders().await]).await;
+    let page = shop.page(&format!("{ID}2")).await;
+    let (_, credits) = page.text.split_once("Credit of").unwrap();
+    let rows: Vec<&str> = credits.split("<dt>").skip(1).collect();
+    let expected = [
+        ("Price reduction: Lamp", "$3.00"),
+        ("Shipping", "$0.50"),
+        ("Credit", "$3.50"),
+        ("Included tax", "$0.70"),
+        ("1 × Lamp", "$15.00"),
+        ("Payment fee", "$1.00"),
+        ("Credit", "$16.00"),
+        ("Included tax", "$3.20"),
+        ("Not refunded: Lamp", "$5.00"),
+        ("Not refunded: Shipping", "$8.00"),
+        ("1 × Lamp", "$0.00"),
+        ("Credit", "$0.00"),
+        ("Not refunded: Lamp", "$20.00"),
+    ];
+    assert_eq!(rows.len(), expected.len(), "{page}");
+    for (row, (name, amount)) in rows.iter().zip(expected) {
+        let has_amount = row.contains(&format!("<dd>{amount}</dd>"));
+        assert!(row.starts_with(name) && has_amount, "{name}: {row}");
+    }
+    let placed = shop.page(&format!("{ID}0")).await;
+    assert!(!placed.text.contains("Credit of"), "{placed}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

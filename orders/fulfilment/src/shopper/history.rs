@@ -15,6 +15,7 @@ use storefront_token::Viewer;
 use storefront_types::{CallContext, OrderId, Page, Problem, ProblemType};
 use utoipa::IntoParams;
 
+use super::refunds::{OrderWithRefunds, breakdowns};
 use crate::app::App;
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -31,17 +32,24 @@ pub(crate) struct PageQuery {
 impl App {
     /// Adds parcels, refunds and the right to withdraw. If PostgreSQL is unavailable, the order
     /// lacks them.
-    async fn complete(&self, order: Order) -> Order {
+    async fn complete(&self, order: Order) -> OrderWithRefunds {
+        let plain = |order: Order| OrderWithRefunds {
+            order,
+            refund_breakdowns: Vec::new(),
+        };
         if order.status == OrderStatus::Accepted {
             let withdrawal = self.checkouts.first_withdrawal_right(&order).await;
-            return Order {
+            return plain(Order {
                 withdrawal,
                 ..order
-            };
+            });
         }
         match self.states.read(order.id).await {
-            Ok(Some(aggregate)) => self.shown(&aggregate, Viewer::Buyer).await,
-            _ => order,
+            Ok(Some(aggregate)) => OrderWithRefunds {
+                order: self.shown(&aggregate, Viewer::Buyer).await,
+                refund_breakdowns: breakdowns(&aggregate),
+            },
+            _ => plain(order),
         }
     }
 }
@@ -79,7 +87,7 @@ pub(crate) async fn history(
 
 /// Returns one of the shopper's orders, also before PostgreSQL has it.
 #[utoipa::path(get, tag = "order_routes", path = orders_api::paths::ORDER, params(("id" = OrderId, Path)),
-    responses((status = 200, body = Order), (status = 400, body = Problem), (status = 401, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200, body = OrderWithRefunds), (status = 400, body = Problem), (status = 401, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn one(
     State(app): State<Arc<App>>,
     Context(context): Context,

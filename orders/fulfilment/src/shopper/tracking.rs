@@ -19,6 +19,7 @@ use storefront_service::{
 use storefront_types::{OrderId, Problem, ProblemType};
 use utoipa::IntoParams;
 
+use super::refunds::{TrackedOrderWithRefunds, breakdowns};
 use crate::{access::unreadable, app::App};
 
 #[derive(Debug, Deserialize, IntoParams)]
@@ -46,7 +47,7 @@ fn without_details(order: &Order) -> TrackedOrder {
 /// Shows an order to a guest who has its link. The status and the parcels need no session. The
 /// whole order also needs the postcode of the delivery address.
 #[utoipa::path(get, tag = "track_routes", path = paths::TRACK, params(("id" = OrderId, Path), TrackQuery),
-    responses((status = 200, body = TrackedOrder), (status = 400, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200, body = TrackedOrderWithRefunds), (status = 400, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn track(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -73,13 +74,17 @@ pub(crate) async fn track(
         ));
     };
     let order = app.shown_to(&aggregate, Some(&query.token)).await;
-    let mut tracked = without_details(&order);
+    let mut seen = TrackedOrderWithRefunds {
+        tracked: without_details(&order),
+        refund_breakdowns: Vec::new(),
+    };
     if let Some(guess) = &query.postal_code {
         app.check_postcode(&aggregate, client(&headers).as_deref(), guess)
             .await?;
-        tracked.order = Some(order);
+        seen.tracked.order = Some(order);
+        seen.refund_breakdowns = breakdowns(&aggregate);
     }
-    Ok(private(http::StatusCode::OK, &tracked))
+    Ok(private(http::StatusCode::OK, &seen))
 }
 
 /// Finds the order of a guest who lacks its link, but knows its number and postcode.

@@ -25,7 +25,11 @@ use storefront_types::{CallContext, DEFAULT_PAGE_LIMIT, Problem, ProblemType, Qu
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
-use super::{cart_pages, receipt};
+use super::{
+    cart_pages,
+    credits::{DecidedRefund, WithRefunds, credits},
+    receipt,
+};
 use crate::{
     Shop, account::imported_orders, catalog::goods, forms, html, theme::texts::Text, view,
 };
@@ -300,7 +304,7 @@ struct Feedback {
 async fn show(
     shop: &Shop,
     context: &CallContext,
-    order: &Order,
+    (order, refunds): (&Order, &[DecidedRefund]),
     link: &Link,
     feedback: Feedback,
 ) -> Response {
@@ -320,7 +324,7 @@ async fn show(
     let note = note.or(is_too_late.then_some(Text("order-too-late")));
     let content = context! {
         order => Serde(order), goods => Serde(&goods), note => Serde(note), link => Serde(link), query => link.query(),
-        returnable => Serde(returnable(order)), reason, sent_to,
+        returnable => Serde(returnable(order)), credits => Serde(credits(order, refunds)), reason, sent_to,
     };
     let mut page = html::private(shop, status, "order.html", content);
     let is_recent = OffsetDateTime::now_utc() - order.placed_at < receipt::JUST_BOUGHT;
@@ -343,15 +347,18 @@ async fn order_page(
             Err(problem) => html::problem(shop, &problem),
         };
     }
-    match forms::get::<Order>(shop, context, &link.target(id), headers).await {
-        Ok(order) => show(shop, context, &order, link, feedback).await,
+    match forms::get::<WithRefunds<Order>>(shop, context, &link.target(id), headers).await {
+        Ok(found) => {
+            let order = (&found.answer, found.refund_breakdowns.as_slice());
+            show(shop, context, order, link, feedback).await
+        }
         Err(problem) => html::problem(shop, &problem),
     }
 }
 
 /// What a guest with a link may see.
 struct Seen {
-    tracked: TrackedOrder,
+    tracked: WithRefunds<TrackedOrder>,
     /// Why this is not the whole order: the postcode is wrong, or too many were wrong.
     refused: Option<Problem>,
 }
@@ -365,7 +372,8 @@ impl Seen {
         link: &Link,
         feedback: Feedback,
     ) -> Response {
-        if let Some(order) = &self.tracked.order {
+        if let Some(order) = &self.tracked.answer.order {
+            let order = (order, self.tracked.refund_breakdowns.as_slice());
             return show(shop, context, order, link, feedback).await;
         }
         let refused = self.refused.as_ref();
@@ -377,7 +385,7 @@ impl Seen {
         let is_wrong = refused.is_some() && !has_guessed_often;
         let wrong: Vec<&str> = is_wrong.then_some("postal_code").into_iter().collect();
         let content = context! {
-            id => id.to_string(), link => Serde(link), wrong, wait, tracked => Serde(&self.tracked)
+            id => id.to_string(), link => Serde(link), wrong, wait, tracked => Serde(&self.tracked.answer)
         };
         let page = html::private(shop, status, "track.html", content);
         match &self.refused {
@@ -396,7 +404,7 @@ async fn look(
     link: &Link,
 ) -> Result<Seen, Problem> {
     let read = async |link: &Link| {
-        forms::get::<TrackedOrder>(shop, context, &link.target(id), headers).await
+        forms::get::<WithRefunds<TrackedOrder>>(shop, context, &link.target(id), headers).await
     };
     let refused = match read(link).await {
         Ok(tracked) => {
