@@ -19,7 +19,7 @@ use storefront_types::ShopperId;
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::{session, state::OtherServices};
+use crate::{session, spelling::other_spellings, state::OtherServices};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 
@@ -49,7 +49,7 @@ pub(crate) struct Erasures {
     pub(crate) others: OtherServices,
 }
 
-/// The contacts that stand for the owner of an account.
+/// The contacts that stand for the owner of an account, in each spelling that no other account has.
 #[derive(sqlx::FromRow)]
 pub(crate) struct Owner {
     home: String,
@@ -65,12 +65,30 @@ pub(crate) async fn owner(
     id: ShopperId,
     named: &[String],
 ) -> Result<Option<Owner>, sqlx::Error> {
-    let read = sqlx::query_as(
+    let read = sqlx::query_as::<_, Owner>(
         "select home, array(select address from own_contact where account_id = account.id and (is_verified or address = any($2))) as contacts,
                 array(select address from own_contact where account_id = account.id) as imported_contacts
          from account where id = $1",
     );
-    read.bind(id.uuid()).bind(named).fetch_optional(sql).await
+    let read = read.bind(id.uuid()).bind(named);
+    let Some(mut owner) = read.fetch_optional(&mut *sql).await? else {
+        return Ok(None);
+    };
+    let others = unclaimed(sql, &other_spellings(&owner.contacts)).await?;
+    owner.contacts.extend_from_slice(&others);
+    owner.imported_contacts.extend(others);
+    Ok(Some(owner))
+}
+
+/// Returns those of the contacts that no account has.
+pub(crate) async fn unclaimed(
+    sql: &mut PgConnection,
+    contacts: &[String],
+) -> Result<Vec<String>, sqlx::Error> {
+    let read = sqlx::query_scalar::<_, String>(
+        "select typed from unnest($1::text[]) as typed where not exists (select from contact where address = typed)",
+    );
+    read.bind(contacts).fetch_all(sql).await
 }
 
 /// Deletes an account, and adds the tasks for it and its [`Owner`].
@@ -117,12 +135,14 @@ pub(crate) async fn erase_guest(
     plan(sql, id, "", contacts, &[ORDERS_BY_CONTACT, NOTIFICATIONS]).await
 }
 
-/// Keeps imports from restoring these contacts. Takes the locks that imports and sign-ins take.
+/// Keeps imports from restoring these contacts in any spelling. Takes the locks that imports and
+/// sign-ins take.
 async fn remember(sql: &mut PgConnection, contacts: &[String]) -> Result<(), sqlx::Error> {
-    let sorted = Vec::from_iter(BTreeSet::from_iter(contacts.iter().map(String::as_str)));
+    let mut all = BTreeSet::from_iter(other_spellings(contacts));
+    all.extend(contacts.iter().cloned());
+    let sorted = Vec::from_iter(all);
     for statement in [
         "select pg_advisory_xact_lock(hashtextextended(address, 0)) from unnest($1::text[]) address",
-        "delete from consent_change where address = any($1)",
         "insert into erased_contact select contact_hash(address) from unnest($1::text[]) address on conflict do nothing",
     ] {
         sqlx::query(statement)
@@ -130,7 +150,8 @@ async fn remember(sql: &mut PgConnection, contacts: &[String]) -> Result<(), sql
             .execute(&mut *sql)
             .await?;
     }
-    Ok(())
+    let consents = sqlx::query("delete from consent_change where address = any($1)");
+    consents.bind(contacts).execute(sql).await.map(drop)
 }
 
 /// Returns those of the contacts that were ever erased.

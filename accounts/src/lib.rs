@@ -19,6 +19,7 @@ pub mod program;
 mod provider;
 mod serve;
 mod session;
+mod spelling;
 mod staff;
 mod state;
 

@@ -26,6 +26,7 @@ use uuid::Uuid;
 use super::customers::customer_id;
 use crate::{
     erasure,
+    spelling::other_spellings,
     state::{Accounts, Answer, database_error},
 };
 
@@ -107,17 +108,26 @@ impl Accounts {
         }))
     }
 
-    async fn person_with_contact(&self, contact: String) -> Result<Person, ProblemResponse> {
-        let read =
-            sqlx::query_scalar::<_, Uuid>("select account_id from own_contact where address = $1");
-        let account = read.bind(&contact).fetch_optional(&self.sql).await;
-        let named = vec![contact];
-        if let Some(id) = account.map_err(|error| database_error(&error))?
-            && let Some(person) = self.person_of_account(ShopperId::new(id), &named).await?
-        {
-            return Ok(person);
+    /// At least one. Each spelling of a mailbox can have an account, and the typed one comes first.
+    async fn people_with_contact(&self, contact: String) -> Result<Vec<Person>, ProblemResponse> {
+        let mut named = vec![contact];
+        let others = other_spellings(&named);
+        named.extend(others);
+        let read = sqlx::query_scalar::<_, Uuid>(
+            "select account_id from own_contact where address = any($1::text[])
+             group by account_id order by min(array_position($1::text[], address))",
+        );
+        let accounts = read.bind(&named).fetch_all(&self.sql).await;
+        let accounts = accounts.map_err(|error| database_error(&error))?;
+        let mut people = Vec::new();
+        for id in accounts {
+            let person = self.person_of_account(ShopperId::new(id), &named).await?;
+            people.extend(person);
         }
-        Ok(Person::guest(ShopperId::new(Uuid::now_v7()), named))
+        if people.is_empty() {
+            people.push(Person::guest(ShopperId::new(Uuid::now_v7()), named));
+        }
+        Ok(people)
     }
 
     /// A guest can type anybody's contact. So one counts only if no account and no other order has it.
@@ -134,12 +144,11 @@ impl Accounts {
         let Some(guest) = part::<GuestContacts>("orders", guest).await? else {
             return Ok(None);
         };
-        let unclaimed = sqlx::query_scalar::<_, String>(
-            "select typed from unnest($1::text[]) as typed where not exists (select from contact where address = typed)",
-        );
-        let unclaimed = unclaimed.bind(guest.unshared).fetch_all(&self.sql).await;
+        let read =
+            async { erasure::unclaimed(&mut *self.sql.acquire().await?, &guest.unshared).await };
+        let unclaimed = read.await.map_err(|error| database_error(&error))?;
         let mut contacts = Vec::new();
-        for contact in unclaimed.map_err(|error| database_error(&error))? {
+        for contact in unclaimed {
             let imported = self.imported_orders(context, vec![contact.clone()], 1);
             // Orders of earlier releases may have contacts that no other service accepts.
             if imported.await?.is_empty() && normal_form(&contact).is_ok() {
@@ -166,7 +175,12 @@ impl Accounts {
         Ok(page.map(|page| page.items).unwrap_or_default())
     }
 
-    async fn export_person(&self, context: &CallContext, staff: &Staff, person: Person) -> Answer {
+    async fn export_person(
+        &self,
+        context: &CallContext,
+        staff: &Staff,
+        person: Person,
+    ) -> Result<Value, ProblemResponse> {
         let Person {
             id,
             has_account,
@@ -220,10 +234,10 @@ impl Accounts {
             .map_err(|error: sqlx::Error| database_error(&error))?;
         let data = json!({"account": account, "contacts": contacts, "sign_in": sign_in, "orders": orders,
             "imported_orders": imported, "reviews": reviews, "messages": messages});
-        Ok(private(StatusCode::OK, &data))
+        Ok(data)
     }
 
-    async fn erase_person(&self, person: Person) -> Answer {
+    async fn erase_person(&self, person: Person) -> Result<(), ProblemResponse> {
         let erase = async {
             let mut sql = self.sql.begin().await?;
             match person.has_account {
@@ -242,7 +256,7 @@ impl Accounts {
         erase
             .await
             .map_err(|error: sqlx::Error| database_error(&error))?;
-        Ok(StatusCode::NO_CONTENT.into_response())
+        Ok(())
     }
 }
 
@@ -271,7 +285,8 @@ pub(crate) async fn export(
 ) -> Answer {
     let person = accounts.person_with_id(&context, customer_id(&id)?).await?;
     let person = person.ok_or(ProblemType::NotFound)?;
-    accounts.export_person(&context, &staff, person).await
+    let data = accounts.export_person(&context, &staff, person).await?;
+    Ok(private(StatusCode::OK, &data))
 }
 
 /// Deletes the account. The other services delete their data within minutes, also in all orders that
@@ -285,11 +300,11 @@ pub(crate) async fn erase(
     Context(context): Context,
     Path(id): Path<String>,
 ) -> Answer {
-    match accounts.person_with_id(&context, customer_id(&id)?).await? {
-        Some(person) => accounts.erase_person(person).await,
-        // An earlier request may have deleted the account.
-        None => Ok(StatusCode::NO_CONTENT.into_response()),
+    // An earlier request may have deleted the account.
+    if let Some(person) = accounts.person_with_id(&context, customer_id(&id)?).await? {
+        accounts.erase_person(person).await?;
     }
+    Ok(StatusCode::NO_CONTENT.into_response())
 }
 
 /// Returns everything that the shop stores about the owner of an e-mail address or a phone number,
@@ -302,10 +317,17 @@ pub(crate) async fn export_by_contact(
     staff: Staff,
     StrictQuery(query): StrictQuery<ByContact>,
 ) -> Answer {
-    let person = accounts
-        .person_with_contact(normal_form(&query.contact)?)
-        .await?;
-    accounts.export_person(&context, &staff, person).await
+    let contact = normal_form(&query.contact)?;
+    let people = accounts.people_with_contact(contact).await?;
+    let mut exports = Vec::new();
+    for person in people {
+        exports.push(accounts.export_person(&context, &staff, person).await?);
+    }
+    let mut data = exports.remove(0);
+    if !exports.is_empty() {
+        data["other_accounts"] = Value::Array(exports);
+    }
+    Ok(private(StatusCode::OK, &data))
 }
 
 /// Erases the owner of an e-mail address or a phone number, and their account if they have one.
@@ -318,8 +340,10 @@ pub(crate) async fn erase_by_contact(
     State(accounts): State<Arc<Accounts>>,
     StrictJson(request): StrictJson<ByContact>,
 ) -> Answer {
-    let person = accounts
-        .person_with_contact(normal_form(&request.contact)?)
-        .await?;
-    accounts.erase_person(person).await
+    let contact = normal_form(&request.contact)?;
+    let people = accounts.people_with_contact(contact).await?;
+    for person in people {
+        accounts.erase_person(person).await?;
+    }
+    Ok(StatusCode::NO_CONTENT.into_response())
 }

@@ -82,3 +82,50 @@ async fn an_imported_number_reaches_orders_of_this_shop_only_if_staff_name_it() 
     ];
     assert_eq!(column(&mut sql, tasks).await, expected);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_erasure_covers_both_spellings_of_a_domain() {
+    let running = Running::start().await;
+    let mut sql = running.sql().await;
+    let accounts = "insert into account (id, home, name) select gen_random_uuid(), 'eu', name from unnest(array[
+            'ada@bücher.example.org', 'bo@bücher.example.org', 'bo@xn--bcher-kva.example.org',
+            'di@bücher.example.org', 'di@xn--bcher-kva.example.org']) name;
+        insert into contact (address, account_id) select name, id from account";
+    sql.execute(accounts).await.unwrap();
+    let staff = running.staff(&running.staff_token(7, &[Permission::Erase]));
+    // One account, two accounts, and a guest.
+    for contact in [
+        "ada@xn--bcher-kva.example.org",
+        "bo@bücher.example.org",
+        "cy@bücher.example.org",
+    ] {
+        let erase = staff.post("erasures", json!({"contact": contact}));
+        erase.await.expect(204);
+    }
+    // An id names one account, so the other one keeps its orders.
+    let di = "select id::text from account where name = 'di@bücher.example.org'";
+    let di = column(&mut sql, di).await;
+    let by_id = staff.delete(&format!("customers/{}", di[0]));
+    by_id.await.expect(204);
+    let left = column(&mut sql, "select name from account").await;
+    assert_eq!(left, ["di@xn--bcher-kva.example.org"]);
+
+    let tasks =
+        "select distinct unnest(addresses) from erasure where service = 'orders-by-contact'";
+    let mut covered = column(&mut sql, tasks).await;
+    covered.sort();
+    let expected = [
+        "ada@bücher.example.org",
+        "ada@xn--bcher-kva.example.org",
+        "bo@bücher.example.org",
+        "bo@xn--bcher-kva.example.org",
+        "cy@bücher.example.org",
+        "cy@xn--bcher-kva.example.org",
+        "di@bücher.example.org",
+    ];
+    assert_eq!(covered, expected);
+    let remembered = "select name || host from unnest(array['ada', 'bo', 'cy', 'di']) name,
+            unnest(array['@bücher.example.org', '@xn--bcher-kva.example.org']) host
+        where contact_hash(name || host) in (select hash from erased_contact)";
+    assert_eq!(column(&mut sql, remembered).await.len(), 8);
+}
