@@ -75,6 +75,17 @@ async fn a_counted_variant_stays_without_shipping() {
 }
 
 #[tokio::test]
+async fn weight_and_shipping_are_among_the_details_of_a_variant() {
+    let shop = Shop::start(&[("GET products/7", 200, lamp())]).await;
+    let page = shop.open("/products/7").await;
+    let (variants, details) = page.text.split_once("id=\"details-title\"").unwrap();
+    for field in ["weight_g:grams", "no_shipping:flag"] {
+        assert!(!variants.contains(field), "{field}");
+        assert!(details.contains(field), "{field}");
+    }
+}
+
+#[tokio::test]
 async fn a_form_from_before_an_update_still_works() {
     let shop = Shop::start(&[("GET products/7", 200, lamp())]).await;
     let typed = [("tags:list", "oak, brass"), ("vendor", "Acme")];
