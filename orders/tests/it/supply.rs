@@ -1,8 +1,11 @@
 //! Only unshipped orders claim arriving units, and a kind of goods sells no stock of another one.
 
 use catalog_api::KindChange;
+use inventory_api::ReserveRequest;
 use serde_json::{Value, json};
+use storefront_service::background_context;
 use test_support::{Client, ServiceProcess, Staff, until};
+use uuid::Uuid;
 
 use super::running::{Running, as_owner, new_guest};
 
@@ -79,6 +82,54 @@ impl Shop {
     async fn available(&self, sku: &str) -> u64 {
         self.running.stock(sku).await.available()
     }
+
+    /// Has two units at `us-1`, and allows two backorders. The inventory books those at `debtor`.
+    async fn stock_two(&self, sku: &str, debtor: &str) {
+        self.running.sell(sku, "on_order", 1_000, Some(2)).await;
+        self.until_supply(sku, "on_order").await;
+        if debtor != "made-to-order" {
+            self.count(sku, debtor, 0).await;
+        }
+        let receipt = json!({"sku": sku, "location": "us-1", "quantity": 2});
+        self.post("stock/receive", receipt).await;
+    }
+
+    /// Gives the two units to somebody, and frees them after a backorder. Returns the path of that.
+    async fn backorder_and_free(&self, sku: &str, way: &str) -> String {
+        let waiting;
+        if way == "release" {
+            let lines = json!([{"sku": sku, "quantity": 2}]);
+            let hold = json!({"id": Uuid::now_v7(), "lines": lines, "ttl_ms": 120_000});
+            let hold: ReserveRequest = serde_json::from_value(hold).unwrap();
+            let (inventory, context) = (&self.running.inventory, background_context());
+            inventory.reserve(&context, &hold).await.unwrap();
+            waiting = self.buy(sku, 2).await;
+            inventory.release(&context, hold.id).await.unwrap();
+        } else {
+            let first = self.buy(sku, 2).await;
+            let mut body = json!({});
+            if way == "return" {
+                self.ship(&first).await;
+                body = json!({"lines": [{"sku": sku, "quantity": 2, "restock": true}]});
+            }
+            waiting = self.buy(sku, 2).await;
+            self.post(&format!("{first}/{way}"), body).await;
+        }
+        self.orders.settle().await;
+        waiting
+    }
+
+    /// Counts a shelf that the shop shows as empty. Returns the units of all shelves.
+    async fn count(&self, sku: &str, location: &str, units: u64) -> u64 {
+        let count = json!({"sku": sku, "location": location, "shelf": units, "expected": 0});
+        let stock = self.post("stock/count", count).await;
+        let levels = stock["locations"].as_array().unwrap().iter();
+        levels.map(|at| at["shelf"].as_u64().unwrap()).sum()
+    }
+
+    async fn location_of(&self, order: &str) -> Value {
+        self.staff.read(&format!("{order}/places")).await[0]["location"].clone()
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -137,6 +188,59 @@ async fn the_units_of_a_partly_covered_order_stay_on_their_shelf_when_it_is_canc
         shop.running.on_hand("CANDLE").await,
         [("eu-1".to_owned(), 2)]
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_count_does_not_double_the_freed_units_that_have_served_a_backorder() {
+    let shop = Shop::open().await;
+    for (sku, debtor, way) in [
+        ("A", "made-to-order", "cancel"),
+        ("B", "made-to-order", "return"),
+        ("C", "made-to-order", "release"),
+        ("D", "eu-1", "cancel"),
+    ] {
+        shop.stock_two(sku, debtor).await;
+        let waiting = shop.backorder_and_free(sku, way).await;
+        assert_eq!(shop.location_of(&waiting).await, debtor, "{sku}");
+        assert_eq!(shop.count(sku, "us-1", 2).await, 2, "{sku}");
+        assert_eq!(shop.location_of(&waiting).await, "us-1", "{sku}");
+        assert_eq!(shop.available(sku).await, 2, "the limit of {sku}");
+        shop.post(&format!("{waiting}/cancel"), json!({})).await;
+        shop.orders.settle().await;
+        assert_eq!(shop.running.on_hand(sku).await, [("us-1".to_owned(), 2)]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_count_does_not_double_the_units_of_a_served_and_cancelled_backorder() {
+    let shop = Shop::open().await;
+    for (sku, debtor) in [("A", "made-to-order"), ("B", "eu-1")] {
+        shop.stock_two(sku, debtor).await;
+        let waiting = shop.backorder_and_free(sku, "cancel").await;
+        shop.post(&format!("{waiting}/cancel"), json!({})).await;
+        shop.orders.settle().await;
+        assert_eq!(shop.count(sku, "us-1", 2).await, 2, "{sku}");
+        assert_eq!(shop.running.on_hand(sku).await, [("us-1".to_owned(), 2)]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_count_of_more_or_fewer_than_the_freed_units_is_all_that_the_shelves_have() {
+    let shop = Shop::open().await;
+    for (sku, units) in [("A", 1), ("B", 5)] {
+        shop.stock_two(sku, "made-to-order").await;
+        shop.backorder_and_free(sku, "cancel").await;
+        assert_eq!(shop.count(sku, "us-1", units).await, units);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_count_leaves_transferred_units_at_their_new_location() {
+    let shop = Shop::open().await;
+    shop.stock_two("A", "eu-1").await;
+    let transfer = json!({"sku": "A", "location": "us-1", "to": "eu-1", "quantity": 2});
+    shop.post("stock/move", transfer).await;
+    assert_eq!(shop.count("A", "us-1", 1).await, 3);
 }
 
 #[tokio::test(flavor = "multi_thread")]
