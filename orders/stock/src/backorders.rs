@@ -15,7 +15,7 @@ use crate::{
 };
 
 /// Orders of one location that follow a receipt. Each takes a transaction within its request.
-const MAX_FOLLOWING: u16 = 20_000;
+pub(crate) const MAX_FOLLOWING: u16 = 20_000;
 
 fn has_backorders_elsewhere(stock: &Stock, location: &LocationId) -> bool {
     let mut levels = stock.locations.iter();
@@ -31,7 +31,7 @@ fn gain(movements: &[Movement], location: &LocationId) -> u32 {
 
 /// The orders at a location that get `units` after `earlier` ones have arrived, each with the units that
 /// stay committed there.
-fn served(
+pub(crate) fn served(
     before: &Shelf,
     location: &LocationId,
     mut earlier: u32,

@@ -1,6 +1,6 @@
 //! Counts of the stock.
 
-use std::time::Duration;
+use std::{collections::HashMap, time::Duration};
 
 use catalog_api::Supply;
 use inventory_api::{
@@ -11,7 +11,7 @@ use orders_http::{failed, inventory_refused};
 use storefront_service::{ProblemResponse, background_context};
 use storefront_types::{CommandId, LocationId, Message, Sku};
 
-use crate::{app::App, debts::is_untracked, shelf::Shelf};
+use crate::{app::App, debts::is_untracked, misplaced::Recount, shelf::Shelf};
 
 /// A restock takes some milliseconds, and waits a second if another instance has to do it.
 pub(crate) const ATTEMPTS: u32 = 12;
@@ -48,9 +48,10 @@ pub(crate) enum Counted {
     NotSettled,
 }
 
-/// The command for a count, or its result if it needs none now.
+/// The command for a count, or its result if it needs none now. After a recall, the shelf should have
+/// `recalled` units in place of the expected ones.
 fn command(
-    count: &Count,
+    (count, recalled): (&Count, Option<u64>),
     (location, measure): (&LocationId, Measure),
     shelf: &Shelf,
     can_correct: bool,
@@ -61,6 +62,7 @@ fn command(
         expected,
         ..
     } = *count;
+    let expected = expected.map(|seen| recalled.unwrap_or(seen));
     let book = shelf.units(location);
     let present = book.max(0).cast_unsigned();
     if measure == Measure::Shelf && !shelf.is_settled {
@@ -123,6 +125,7 @@ impl App {
         counts: &[Count],
     ) -> Result<Vec<Counted>, ProblemResponse> {
         let mut results = vec![Counted::NotSettled; counts.len()];
+        let mut recalled = HashMap::new();
         for attempt in 0..ATTEMPTS {
             let open = counts.iter().zip(&mut results);
             let open: Vec<_> = open
@@ -134,26 +137,56 @@ impl App {
             if attempt > 0 {
                 tokio::time::sleep(PAUSE).await;
             }
-            self.count_once((location, measure), open).await?;
+            self.count_once((location, measure), open, &mut recalled)
+                .await?;
         }
         Ok(results)
     }
 
+    /// `recalled` has the result of [`Self::recall_misplaced`], which a count needs only once.
     async fn count_once(
         &self,
         (location, measure): (&LocationId, Measure),
-        open: Vec<(&Count, &mut Counted)>,
+        mut open: Vec<(&Count, &mut Counted)>,
+        recalled: &mut HashMap<Sku, u64>,
     ) -> Result<(), ProblemResponse> {
         let skus: Vec<Sku> = open.iter().map(|(count, _)| count.sku.clone()).collect();
         let shelves = Box::pin(self.shelves().settle_debts(&skus)).await;
         let mut shelves = shelves.map_err(|error| failed(&error, messages::shelf_not_settled()))?;
+        let mut recounts = Vec::new();
+        for (count, _) in &open {
+            let shelf = &shelves.by_sku[&count.sku];
+            if measure == Measure::Shelf
+                && shelves.can_correct
+                && !recalled.contains_key(&count.sku)
+                && command((*count, None), (location, measure), shelf, true).is_ok()
+            {
+                recounts.push(Recount {
+                    id: count.id,
+                    units: count.units,
+                    shelf,
+                });
+            }
+        }
+        let changed = Box::pin(self.recall_misplaced(location, recounts)).await;
+        let changed =
+            changed.map_err(|error| failed(error.as_ref(), messages::shelf_not_settled()))?;
+        // The next attempt reads their shelves again.
+        open.retain(|(count, _)| !changed.contains_key(&count.sku));
+        recalled.extend(changed);
         let all = shelves.by_sku.values_mut().collect();
         self.shelves().find_backorders(all, location).await;
         let mut commands = Vec::new();
         let mut sent = Vec::new();
         for (count, result) in open {
             let shelf = &shelves.by_sku[&count.sku];
-            match command(count, (location, measure), shelf, shelves.can_correct) {
+            let after_recall = recalled.get(&count.sku).copied();
+            match command(
+                (count, after_recall),
+                (location, measure),
+                shelf,
+                shelves.can_correct,
+            ) {
                 Ok(command) => {
                     commands.push(command);
                     sent.push((count, result, shelf));

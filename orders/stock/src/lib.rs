@@ -15,6 +15,7 @@ mod incoming;
 mod jobs;
 mod kinds;
 mod known_location;
+mod misplaced;
 mod routes;
 mod seller_stock;
 mod shelf;

@@ -189,6 +189,14 @@ impl Shelf {
         lack.max(0).cast_unsigned()
     }
 
+    /// The same with fewer units at a location, and without its list of uncovered orders.
+    pub(crate) fn without(&self, location: &LocationId, units: u64) -> Self {
+        let mut fewer = self.clone();
+        *fewer.shortfall.entry(location.clone()).or_default() += units;
+        fewer.uncovered.clear();
+        fewer
+    }
+
     /// Has the units whose location nobody knows.
     pub(crate) fn first_location(&self) -> Option<&LocationId> {
         self.stock.locations.first().map(|at| &at.location)
