@@ -1,11 +1,17 @@
 //! Large customer and order files pass every hop, and no process keeps one in memory.
 
-use std::fs;
+use std::{fs, time::Duration};
 
 use deploy_api::ProcessKind::{Accounts, Admin, Orders};
+use reqwest::Method;
+use test_support::{Staff, eventually_within, saw};
 use uuid::Uuid;
 
-use crate::{forms::assert_has, running::Running, staff::Dashboard};
+use crate::{
+    forms::assert_has,
+    running::Running,
+    staff::{Dashboard, hire},
+};
 
 const ROWS_PER_MIB: usize = 128;
 
@@ -67,4 +73,39 @@ async fn the_dashboard_takes_a_file_of_several_parts() {
         assert_has(&result, &["2,176 orders imported"]);
     })
     .await;
+}
+
+mod nightly {
+    use super::*;
+
+    const MIB: usize = 160;
+    const DEADLINE: Duration = Duration::from_secs(20 * 60);
+
+    async fn import(staff: &Staff, path: &str, file: String) {
+        let answer = staff
+            .request(Method::POST, path)
+            .body(file)
+            .await
+            .expect_success();
+        let report = eventually_within(DEADLINE, "the end of the import", async || {
+            let report = staff.pages.read(answer.location()).await;
+            (saw(report["state"].clone()) != "applying").then_some(report)
+        })
+        .await;
+        assert_eq!(report["imported"], MIB * ROWS_PER_MIB, "{report}");
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn programs_import_files_of_160_mib() {
+        let running = Running::exclusive().await;
+        let staff = hire(&running, "manager");
+        let customers = export("First Name,Last Name,Email", MIB, |name| {
+            format!("Ada,Byron,{name}@example.org")
+        });
+        assert_flat_memory(&running, async {
+            import(&staff, "customers/import", customers).await;
+            import(&staff, "imported-orders/import", orders(MIB)).await;
+        })
+        .await;
+    }
 }
