@@ -97,7 +97,8 @@ impl Owners {
         handle: &str,
         in_shop: Option<&String>,
     ) -> bool {
-        let (hash, own) = (key(sku), key(handle));
+        let hash = key(sku);
+        let own = key(handle);
         let is_free = in_shop.is_none_or(|first| first == handle) || self.released.contains(&hash);
         is_free && *self.claimed.entry(hash).or_insert(own) == own
     }

@@ -101,7 +101,8 @@ impl Shop {
             let lines = json!([{"sku": sku, "quantity": 2}]);
             let hold = json!({"id": Uuid::now_v7(), "lines": lines, "ttl_ms": 120_000});
             let hold: ReserveRequest = serde_json::from_value(hold).unwrap();
-            let (inventory, context) = (&self.running.inventory, background_context());
+            let inventory = &self.running.inventory;
+            let context = background_context();
             inventory.reserve(&context, &hold).await.unwrap();
             waiting = self.buy(sku, 2).await;
             inventory.release(&context, hold.id).await.unwrap();

@@ -68,7 +68,8 @@ pub(super) fn credits(order: &Order, refunds: &[DecidedRefund]) -> Vec<Credit> {
         }
     };
     let credit = |refund: &DecidedRefund| {
-        let (given, kept) = (refund.breakdown.items(), retained(&refund.breakdown));
+        let given = refund.breakdown.items();
+        let kept = retained(&refund.breakdown);
         Credit {
             at: refund.at.clone(),
             items: given.iter().map(|(row, _)| item(row, row.amount)).collect(),
