@@ -655,10 +655,11 @@ async fn check_hold(
     let is_known = sqlx::query_scalar(
         "select is_compared_with_inventory() and not exists (select from order_to_hold where order_id = $1)",
     );
-    Ok(match is_known.bind(order.id.uuid()).fetch_one(sql).await? {
-        true => Ok(()),
-        false => Err(DatabaseError::Unavailable.into()),
-    })
+    if is_known.bind(order.id.uuid()).fetch_one(sql).await? {
+        return Ok(Ok(()));
+    }
+    tracing::warn!(order = %order.id, "PostgreSQL has restarted, so goods wait until the orders are compared with the inventory");
+    Ok(Err(DatabaseError::Unavailable.into()))
 }
 
 /// Whether an order has a command with this key.

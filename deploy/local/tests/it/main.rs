@@ -42,3 +42,4 @@ mod stores;
 mod tour;
 mod two_tabs;
 mod usage;
+mod warnings;

@@ -21,7 +21,10 @@ use tokio::{
 };
 use uuid::Uuid;
 
-use crate::stores::receive;
+use crate::{
+    stores::{receive, sql},
+    warnings::Warnings,
+};
 
 /// On two processors, two topologies would run into each other's timeouts. `.config/nextest.toml`
 /// has the same limit for tests in separate processes.
@@ -48,6 +51,8 @@ pub(crate) struct Running {
     /// `topology.json` of the running topology.
     pub(crate) file: PathBuf,
     pub(crate) control: Control,
+    /// Before `own`, which deletes the logs.
+    _warnings: Warnings,
     /// Stops the topology at the end of the test. `None` if tests share the topology.
     own: Option<Own>,
     _turn: Option<SemaphorePermit<'static>>,
@@ -77,10 +82,16 @@ impl Running {
 
     /// The shared shop, for this test alone. Repairs what an earlier test may have left broken.
     pub(crate) async fn exclusive() -> Self {
-        match env::var_os(SHARED_TOPOLOGY) {
-            Some(file) => Self::at(file.into()).await,
-            None => Self::start_like_shared().await,
-        }
+        let Some(file) = env::var_os(SHARED_TOPOLOGY) else {
+            return Self::start_like_shared().await;
+        };
+        let running = Self::at(file.into()).await;
+        // After a restart of PostgreSQL, shipments, restocks and invoices wait for some seconds.
+        until("the orders to be compared with the inventory", async || {
+            sql(&running, "orders", "select is_compared_with_inventory()") == "t"
+        })
+        .await;
+        running
     }
 
     async fn start_like_shared() -> Self {
@@ -102,6 +113,7 @@ impl Running {
     fn open(file: PathBuf, turn: Option<SemaphorePermit<'static>>) -> Self {
         let control = Control::open(&Control::file_beside(&file), "test").unwrap();
         Self {
+            _warnings: Warnings::beside(&file),
             file,
             control,
             own: None,
@@ -136,6 +148,7 @@ impl Running {
             directory,
         });
         Self {
+            _warnings: Warnings::beside(&file),
             file,
             control: dir.control().unwrap(),
             own,
