@@ -287,7 +287,7 @@ pub struct AdminListItem {
 
 /// The synonyms of one language.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, from = "SynonymsAsRead")]
 pub struct Synonyms {
     /// `sofa, couch` makes words equal. With `pants => trousers`, a search for pants also finds
     /// trousers.
@@ -295,10 +295,16 @@ pub struct Synonyms {
     pub rules: Vec<String>,
 }
 
+crate::versioned::read_with_version! {
+    SynonymsAsRead for Synonyms {
+        rules: Vec<String>,
+    }
+}
+
 /// Lists some products higher or lower. Each step counts like twice as many orders. Steps of a
 /// product, its brand and its categories add up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields)]
+#[serde(default, deny_unknown_fields, from = "BoostsAsRead")]
 pub struct Boosts {
     /// By product id.
     pub products: BTreeMap<String, i8>,
@@ -306,4 +312,13 @@ pub struct Boosts {
     pub brands: BTreeMap<String, i8>,
     /// By slug.
     pub categories: BTreeMap<String, i8>,
+}
+
+crate::versioned::read_with_version! {
+    #[serde(default)]
+    BoostsAsRead for Boosts {
+        products: BTreeMap<String, i8>,
+        brands: BTreeMap<String, i8>,
+        categories: BTreeMap<String, i8>,
+    }
 }

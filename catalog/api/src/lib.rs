@@ -17,6 +17,7 @@ mod review;
 mod seller;
 mod shop;
 mod supply;
+mod versioned;
 
 pub use admin::{
     AdminListItem, AdminProduct, Boosts, Contents, ContentsUnit, ImageFields, ProductFields,
