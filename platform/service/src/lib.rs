@@ -20,7 +20,7 @@ pub mod jobs;
 mod json;
 mod listen;
 mod logging;
-mod openapi;
+pub mod openapi;
 mod patch;
 mod problem;
 mod query;

@@ -52,14 +52,26 @@ pub(super) struct Problem {
     params: Option<Value>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     invalid_params: Vec<InvalidParam>,
-    /// The cart or order lines that caused the problem.
+    /// The cart or order lines that caused the problem. Each service documents its own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    #[schema(value_type = Vec<Object>)]
+    #[schema(ignore)]
     lines: Vec<Value>,
-    /// Further members of this type of problem, such as the order of `already-ordered`.
+    /// Further members of this type of problem, which each service documents.
     #[serde(flatten)]
-    #[schema(value_type = Object)]
+    #[schema(ignore)]
     members: Map<String, Value>,
+}
+
+/// The members that any service can send.
+#[derive(ToSchema)]
+#[expect(dead_code, reason = "only the OpenAPI document uses it")]
+struct CommonMembers {
+    /// `missing-permission`: what the caller lacks.
+    permission: String,
+    /// Seconds until the next attempt, as in `Retry-After`.
+    retry_after_s: u64,
+    /// `version-conflict`: the current version.
+    version: i64,
 }
 
 impl InvalidParam {
@@ -147,7 +159,13 @@ impl ToSchema for super::InvalidParam {}
 
 impl PartialSchema for super::Problem {
     fn schema() -> RefOr<Schema> {
-        Problem::schema()
+        let mut schema = Problem::schema();
+        if let RefOr::T(Schema::Object(problem)) = &mut schema
+            && let RefOr::T(Schema::Object(common)) = CommonMembers::schema()
+        {
+            problem.properties.extend(common.properties);
+        }
+        schema
     }
 }
 
