@@ -7,7 +7,7 @@ use axum::{
     Json, Router,
     routing::{get, post},
 };
-use storefront_service::{CompleteDocument, batch::with_batches};
+use storefront_service::{CompleteDocument, batch::with_batches, openapi::add_problem_members};
 use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -62,6 +62,13 @@ pub(crate) fn router(accounts: Arc<Accounts>) -> Router {
     with_batches(routes, others)
 }
 
+#[derive(utoipa::ToSchema)]
+#[expect(dead_code, reason = "only the OpenAPI document uses it")]
+struct SignInMembers {
+    /// `email` or `postal_code`: what a sign-in with a phone number also needs.
+    needs: String,
+}
+
 /// The OpenAPI 3.1 document of `accounts`.
 pub fn openapi() -> utoipa::openapi::OpenApi {
     #[derive(OpenApi)]
@@ -75,5 +82,6 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     struct Document;
     let mut document = Document::openapi().merge_from(public().into_openapi());
     CompleteDocument.modify(&mut document);
+    add_problem_members::<SignInMembers>(&mut document);
     document
 }

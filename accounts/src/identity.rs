@@ -60,7 +60,7 @@ fn wrong_code() -> ProblemResponse {
 /// `email` (sign in with the e-mail address) or `postal_code`. Send the same code again with
 /// `postal_code`, or with `as_new_customer` for an account of your own.
 #[utoipa::path(post, path = accounts_api::paths::SIGN_IN_VERIFY, request_body = VerifyRequest,
-    responses((status = 200, body = SignInResponse), (status = 400, body = Problem), (status = 403, body = Problem),
+    responses((status = 200, body = SignInResponse, headers(("Session-Token" = String, description = "The same as `session_token`"))), (status = 400, body = Problem), (status = 403, body = Problem),
         (status = 429, body = Problem)))]
 pub(crate) async fn verify(
     State(accounts): State<Arc<Accounts>>,

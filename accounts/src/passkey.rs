@@ -134,7 +134,7 @@ pub(crate) async fn start_sign_in(State(accounts): State<Arc<Accounts>>) -> Answ
 
 /// Signs in with a passkey.
 #[utoipa::path(post, path = accounts_api::paths::PASSKEY_FINISH, request_body = PasskeyResponse,
-    responses((status = 200, body = accounts_api::SignInResponse), (status = 400, body = Problem), (status = 403, body = Problem)))]
+    responses((status = 200, body = accounts_api::SignInResponse, headers(("Session-Token" = String, description = "The same as `session_token`"))), (status = 400, body = Problem), (status = 403, body = Problem)))]
 pub(crate) async fn finish_sign_in(
     State(accounts): State<Arc<Accounts>>,
     Context(context): Context,

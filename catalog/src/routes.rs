@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::{Json, Router, extract::DefaultBodyLimit, middleware, routing::get};
-use catalog_editor::Editor;
+use catalog_editor::{Editor, ProductOutcome};
 use catalog_export::FeedState;
 use catalog_images::{ImageStore, MAX_UPLOAD_BYTES};
 use catalog_products::extras::ReviewSort;
@@ -13,11 +13,17 @@ use catalog_search::{Catalog, search::Sort};
 use catalog_sellers::SellersState;
 use storefront_service::database::Pool;
 use storefront_service::{
-    CompleteDocument, StaffGuard, audit::VersionConflict, require_permission,
+    CompleteDocument, StaffGuard,
+    audit::VersionConflict,
+    openapi::{add_header, add_problem_members, operations},
+    require_permission,
 };
 use storefront_tls::Peers;
 use storefront_token::Verifier;
-use utoipa::{Modify, OpenApi};
+use utoipa::{
+    Modify, OpenApi, ToSchema,
+    openapi::{RefOr, Response},
+};
 use utoipa_axum::router::OpenApiRouter;
 
 /// What the states of the features are made of.
@@ -52,8 +58,34 @@ impl Api<'_> {
 
     fn finish(self) -> (Router, utoipa::openapi::OpenApi) {
         let (routes, mut document) = self.routes.split_for_parts();
+        document_caching(&mut document);
         CompleteDocument.modify(&mut document);
+        add_problem_members::<CatalogMembers>(&mut document);
         (routes, document)
+    }
+}
+
+#[derive(ToSchema)]
+#[expect(dead_code, reason = "only the OpenAPI document uses it")]
+struct CatalogMembers {
+    /// `not-found`: the product's new handle.
+    moved_to: String,
+    /// What happened to each product of a bulk action.
+    outcomes: Vec<ProductOutcome>,
+}
+
+/// Reads that need no session are the same for all shoppers, and have a validator.
+fn document_caching(document: &mut utoipa::openapi::OpenApi) {
+    for (method, path, operation) in operations(document) {
+        let extensions = operation.extensions.as_ref();
+        let is_for_services = extensions.is_some_and(|all| all.contains_key("x-audience"));
+        let responses = &mut operation.responses.responses;
+        let is_shared = path.starts_with("/v1/") && !responses.contains_key("401");
+        if method == "get" && is_shared && !is_for_services {
+            let unchanged = Response::new("The content has the `ETag` in `If-None-Match`");
+            responses.insert("304".to_owned(), RefOr::T(unchanged));
+            add_header(operation, "200", "ETag", "For `If-None-Match`");
+        }
     }
 }
 

@@ -166,8 +166,24 @@ fn targets(addresses: &Addresses) -> Result<Vec<Target>, ProblemResponse> {
     addresses.map_err(|(name, reason)| invalid_field(name, reason))
 }
 
+/// Rows as they are stored, by table.
+#[derive(utoipa::ToSchema)]
+#[expect(dead_code, reason = "PostgreSQL builds the JSON")]
+struct CustomerMessages {
+    #[schema(value_type = Option<Vec<Object>>)]
+    messages: serde_json::Value,
+    #[schema(value_type = Option<Vec<Object>>)]
+    stock_alerts: serde_json::Value,
+    #[schema(value_type = Option<Vec<Object>>)]
+    newsletter: serde_json::Value,
+    #[schema(format = DateTime)]
+    unsubscribed_at: Option<String>,
+    #[schema(value_type = Option<Vec<Object>>)]
+    blocked: serde_json::Value,
+}
+
 /// Returns the messages and wishes of an account. Codes are left out.
-#[utoipa::path(post, path = paths::CUSTOMER_DATA, request_body = Addresses, responses((status = 200, body = Object)))]
+#[utoipa::path(post, path = paths::CUSTOMER_DATA, request_body = Addresses, responses((status = 200, body = CustomerMessages)))]
 async fn customer_data(
     State(api): State<Arc<Api>>,
     StrictJson(addresses): StrictJson<Addresses>,

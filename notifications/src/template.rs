@@ -307,7 +307,7 @@ async fn save(
 /// Shows a message with these texts and with example data, as the field `html`. Saves nothing.
 #[utoipa::path(post, path = "/admin/v1/templates/{name}/{language}/preview", request_body = BTreeMap<String, String>,
     params(("name" = String, Path), ("language" = String, Path)), extensions(("x-permission" = json!("content"))),
-    responses((status = 200, body = Object)))]
+    responses((status = 200, body = EmailPreview)))]
 async fn preview(
     State(templates): State<Templates>,
     Path((name, language)): Path<(String, String)>,

@@ -9,7 +9,7 @@ use storefront_token::Verifier;
 use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
 
-use crate::{provider_status, webhook};
+use crate::{problems, provider_status, webhook};
 
 #[derive(OpenApi)]
 #[openapi(
@@ -55,7 +55,11 @@ fn merged<D: OpenApi>(
     features
         .into_iter()
         .for_each(|feature| document.merge(feature));
+    problems::add_refusals(&mut document);
+    orders_fulfilment::document_history(&mut document);
     CompleteDocument.modify(&mut document);
+    orders_fulfilment::document_redaction(&mut document);
+    problems::add_members(&mut document);
     document
 }
 

@@ -85,7 +85,7 @@ async fn handle_event(app: &App, subject: Subject) -> bool {
 /// state of its payment.
 #[utoipa::path(post, tag = "payment_routes", path = orders_api::paths::PAYMENT_WEBHOOKS, extensions(("x-audience" = json!("provider"))),
     request_body(content = String, content_type = "application/json"),
-    responses((status = 200), (status = 403, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200), (status = 403, body = Problem), (status = 503, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn webhook(
     State(app): State<Arc<App>>,
     headers: HeaderMap,

@@ -16,9 +16,14 @@ use super::{
 };
 use crate::state::{Accounts, Answer};
 
+/// Always empty.
+#[derive(serde::Serialize, utoipa::ToSchema)]
+#[serde(deny_unknown_fields)]
+pub(crate) struct StockAlertAccepted {}
+
 /// Sends one message when a product is back in stock. A signed-in shopper needs no `email`.
 #[utoipa::path(post, path = accounts_api::paths::STOCK_ALERTS, request_body = StockAlertRequest,
-    responses((status = 202, description = "The shop will write once"), (status = 400, body = Problem), (status = 403, body = Problem), (status = 429, body = Problem)))]
+    responses((status = 202, body = StockAlertAccepted, description = "The shop will write once"), (status = 400, body = Problem), (status = 403, body = Problem), (status = 429, body = Problem)))]
 pub(crate) async fn add(
     State(accounts): State<Arc<Accounts>>,
     Context(context): Context,
@@ -50,7 +55,7 @@ pub(crate) async fn add(
                 .detail("the shop cannot note this now; try again in a minute")
         }
     })?;
-    Ok(private(StatusCode::ACCEPTED, &serde_json::json!({})))
+    Ok(private(StatusCode::ACCEPTED, &StockAlertAccepted {}))
 }
 
 /// Returns the key that browsers need to show messages about orders.

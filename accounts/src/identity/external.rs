@@ -53,7 +53,7 @@ pub(crate) async fn list(State(accounts): State<Arc<Accounts>>) -> Answer {
 
 /// Begins a sign-in. Send the browser to `url`, and remember `state` in it.
 #[utoipa::path(post, path = accounts_api::paths::PROVIDER_START, params(("provider" = String, Path)),
-    responses((status = 200, body = ProviderSignIn), (status = 404, body = Problem)))]
+    responses((status = 200, body = ProviderSignIn), (status = 404, body = Problem), (status = 403, body = Problem)))]
 pub(crate) async fn start(
     State(accounts): State<Arc<Accounts>>,
     Path(id): Path<String>,
@@ -77,8 +77,8 @@ pub(crate) async fn start(
 /// code to it. `POST /v1/sign-in/verify` with this code and `identity` signs in, and links the
 /// identity to the account.
 #[utoipa::path(post, path = accounts_api::paths::PROVIDER_FINISH, params(("provider" = String, Path)), request_body = ProviderReturn,
-    responses((status = 200, body = accounts_api::SignInResponse), (status = 202, body = UnprovedAddress), (status = 403, body = Problem),
-        (status = 404, body = Problem)))]
+    responses((status = 200, body = accounts_api::SignInResponse, headers(("Session-Token" = String, description = "The same as `session_token`"))), (status = 202, body = UnprovedAddress), (status = 403, body = Problem),
+        (status = 404, body = Problem), (status = 429, body = Problem)))]
 pub(crate) async fn finish(
     State(accounts): State<Arc<Accounts>>,
     Context(context): Context,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use accounts_api::{messages, paths::admin};
+use accounts_api::{Export, messages, paths::admin};
 use axum::{
     extract::{Path, State},
     response::IntoResponse,
@@ -10,7 +10,7 @@ use axum::{
 use bytes::Bytes;
 use http::StatusCode;
 use orders_api::{GuestContacts, PersonalDataRequest, paths};
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use shopify::history::{self, HistoryRequest, MAX_HISTORY};
 use storefront_service::{
@@ -38,6 +38,38 @@ pub(crate) struct ByContact {
     #[param(max_length = 320)]
     #[schema(max_length = 320)]
     contact: String,
+}
+
+/// Everything that the shop stores about a person. Rows are as they are stored, so their columns can
+/// change with a release.
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct PersonalData {
+    /// `null` for a guest.
+    account: Option<Export>,
+    contacts: Vec<String>,
+    /// Rows by table.
+    #[schema(value_type = Object)]
+    sign_in: Value,
+    /// Rows by table.
+    #[schema(value_type = Option<Object>)]
+    orders: Option<Value>,
+    #[schema(value_type = Vec<Object>)]
+    imported_orders: Vec<Value>,
+    /// Rows by table.
+    #[schema(value_type = Option<Object>)]
+    reviews: Option<Value>,
+    /// Rows by table.
+    #[schema(value_type = Option<Object>)]
+    messages: Option<Value>,
+}
+
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct PersonalDataOfContact {
+    #[serde(flatten)]
+    first: PersonalData,
+    /// Those of other spellings of the mailbox.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    other_accounts: Vec<PersonalData>,
 }
 
 fn normal_form(contact: &str) -> Result<String, ProblemResponse> {
@@ -180,7 +212,7 @@ impl Accounts {
         context: &CallContext,
         staff: &Staff,
         person: Person,
-    ) -> Result<Value, ProblemResponse> {
+    ) -> Result<PersonalData, ProblemResponse> {
         let Person {
             id,
             has_account,
@@ -232,9 +264,15 @@ impl Accounts {
         };
         note.await
             .map_err(|error: sqlx::Error| database_error(&error))?;
-        let data = json!({"account": account, "contacts": contacts, "sign_in": sign_in, "orders": orders,
-            "imported_orders": imported, "reviews": reviews, "messages": messages});
-        Ok(data)
+        Ok(PersonalData {
+            account,
+            contacts,
+            sign_in,
+            orders,
+            imported_orders: imported,
+            reviews,
+            messages,
+        })
     }
 
     async fn erase_person(&self, person: Person) -> Result<(), ProblemResponse> {
@@ -276,7 +314,7 @@ fn hide_licence_keys(orders: &mut Value) {
 ///
 /// The `shopper_id` of a guest names only the orders of that session.
 #[utoipa::path(get, tag = "customers", path = admin::CUSTOMER_EXPORT, params(("id" = ShopperId, Path)), extensions(("x-permission" = json!("erase"))),
-    responses((status = 200, body = Object)))]
+    responses((status = 200, body = PersonalData)))]
 pub(crate) async fn export(
     State(accounts): State<Arc<Accounts>>,
     Context(context): Context,
@@ -310,7 +348,7 @@ pub(crate) async fn erase(
 /// Returns everything that the shop stores about the owner of an e-mail address or a phone number,
 /// with or without an account. It has the form of a customer's export.
 #[utoipa::path(get, tag = "customers", path = admin::PERSONAL_DATA, params(ByContact), extensions(("x-permission" = json!("erase"))),
-    responses((status = 200, body = Object)))]
+    responses((status = 200, body = PersonalDataOfContact)))]
 pub(crate) async fn export_by_contact(
     State(accounts): State<Arc<Accounts>>,
     Context(context): Context,
@@ -323,10 +361,10 @@ pub(crate) async fn export_by_contact(
     for person in people {
         exports.push(accounts.export_person(&context, &staff, person).await?);
     }
-    let mut data = exports.remove(0);
-    if !exports.is_empty() {
-        data["other_accounts"] = Value::Array(exports);
-    }
+    let data = PersonalDataOfContact {
+        first: exports.remove(0),
+        other_accounts: exports,
+    };
     Ok(private(StatusCode::OK, &data))
 }
 

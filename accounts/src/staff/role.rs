@@ -194,7 +194,7 @@ pub(crate) async fn create(
 /// Changes the permissions of a merchant's role. They count after at most 10 minutes.
 #[utoipa::path(patch, path = accounts_api::paths::admin::ROLE, params(("name" = String, Path), ("If-Match" = String, Header)),
     request_body = RolePermissions, extensions(("x-permission" = json!("staff"))),
-    responses((status = 200, body = Role), (status = 403, body = Problem), (status = 404, body = Problem), (status = 412, body = Problem)))]
+    responses((status = 200, body = Role), (status = 403, body = Problem), (status = 404, body = Problem), (status = 412, body = audit::VersionConflict)))]
 pub(crate) async fn change(
     State(accounts): State<Arc<Accounts>>,
     staff: Caller,
@@ -215,7 +215,7 @@ pub(crate) async fn change(
 /// Deletes a merchant's role that no colleague has.
 #[utoipa::path(delete, path = accounts_api::paths::admin::ROLE, params(("name" = String, Path), ("If-Match" = String, Header)),
     extensions(("x-permission" = json!("staff"))),
-    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 412, body = Problem)))]
+    responses((status = 204), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 412, body = audit::VersionConflict)))]
 pub(crate) async fn remove(
     State(accounts): State<Arc<Accounts>>,
     staff: Caller,

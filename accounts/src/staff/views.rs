@@ -32,7 +32,6 @@ const MAX_QUERY_BYTES: usize = 1_000;
 #[into_params(parameter_in = Query)]
 pub(crate) struct ViewsQuery {
     /// A page with a list, such as `orders`.
-    #[param(max_length = 40)]
     page: String,
 }
 

@@ -4,7 +4,7 @@ use axum::extract::State;
 use catalog_api::{messages, paths::admin as paths};
 use catalog_products::response::{Answer, database_error};
 use http::StatusCode;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 use serde_json::json;
 use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, Staff, StrictJson, invalid_field, private};
@@ -16,6 +16,7 @@ use crate::{change, change::patched};
 
 #[derive(Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = ProductBatch)]
 pub(crate) struct Batch {
     action: BatchAction,
     #[schema(min_items = 1, max_items = 200)]
@@ -45,10 +46,23 @@ struct BatchValues {
     tags: Vec<String>,
 }
 
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct ProductOutcomes {
+    outcomes: Vec<ProductOutcome>,
+}
+
+/// What a bulk action did to one product.
+#[derive(Debug, Serialize, ToSchema)]
+pub struct ProductOutcome {
+    id: ProductId,
+    status: u16,
+    problem: Option<Problem>,
+}
+
 /// Changes each product on its own. If some are refused, the others are changed, and `outcomes` of
 /// the problem says what happened to each.
 #[utoipa::path(post, path = paths::BATCH, request_body = Batch, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))),
-    responses((status = 200, description = "All products are changed"), (status = 409, body = Problem, description = "Some products are not changed. The first refusal decides the status")))]
+    responses((status = 200, body = ProductOutcomes, description = "All products are changed"), (status = 409, body = Problem, description = "Some products are not changed. The first refusal decides the status"), (status = 404, body = Problem)))]
 pub(crate) async fn batch(
     State(pool): State<Pool>,
     staff: Staff,
@@ -67,12 +81,16 @@ pub(crate) async fn batch(
             .await
             .err()
             .map(|ProblemResponse(problem)| problem);
-        outcomes.push(json!({"id": id, "status": outcome.as_ref().map_or(200, |problem| problem.status), "problem": outcome}));
+        outcomes.push(ProductOutcome {
+            id: *id,
+            status: outcome.as_ref().map_or(200, |problem| problem.status),
+            problem: outcome.clone(),
+        });
         refused.extend(outcome);
     }
     let count = refused.len();
     let Some(first) = refused.into_iter().next() else {
-        return Ok(private(StatusCode::OK, &json!({"outcomes": outcomes})));
+        return Ok(private(StatusCode::OK, &ProductOutcomes { outcomes }));
     };
     let reason = first.detail.as_ref().unwrap_or(&first.title);
     let detail = messages::products_not_changed(count, outcomes.len(), reason);

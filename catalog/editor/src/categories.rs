@@ -117,7 +117,7 @@ fn checked(path: &str) -> Result<String, ProblemResponse> {
 
 /// Returns all categories. The `ETag` is the version of the shop's profile, which has their names
 /// and positions.
-#[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<AdminCategory>)))]
+#[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<AdminCategory>, headers(("ETag" = String, description = "The version in quotes. Send it as `If-Match` with a change")))))]
 pub(crate) async fn list(State(pool): State<Pool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, shop) = read(&mut sql, SHOP).await.map_err(database_error)?;

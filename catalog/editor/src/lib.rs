@@ -14,5 +14,6 @@ mod shop;
 mod supply;
 mod variants;
 
+pub use batch::ProductOutcome;
 pub use routes::{Editor, staff_routes};
 pub use shop::{SetShopArgs, set as set_shop};

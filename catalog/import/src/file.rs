@@ -16,6 +16,7 @@ use tables::{StringRecord, Table, TableError};
 use tempfile::SpooledTempFile;
 use texts::{clean, number::Separators};
 use time::Date;
+use utoipa::ToSchema;
 
 use crate::{
     damage,
@@ -48,7 +49,8 @@ const MAX_ASSIGNED: usize = 200;
 const MAX_NAMED: usize = 12;
 
 /// A column of a file whose source is unknown.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = ImportColumn)]
 pub(crate) struct Column {
     pub(crate) name: String,
     pub(crate) examples: Vec<String>,

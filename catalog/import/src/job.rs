@@ -10,7 +10,6 @@ use std::{
 use anyhow::Context;
 use catalog_api::messages;
 use catalog_products::{leadership::Leadership, price_rules};
-use serde_json::json;
 use sqlx::{FromRow, types::Json};
 use storefront_service::database::Pool;
 use storefront_service::jobs::Job;
@@ -82,7 +81,7 @@ async fn work(pool: &Pool) -> anyhow::Result<()> {
     } else {
         read(pool.clone(), waiting).await
     };
-    let (report, stock) = match outcome {
+    let (mut report, stock) = match outcome {
         Ok(done) => done,
         Err(error) if is_preview && error.downcast_ref::<FileError>().is_some() => {
             (Report::of_file_error(&error), BTreeMap::new())
@@ -100,8 +99,8 @@ async fn work(pool: &Pool) -> anyhow::Result<()> {
     };
     // There is nothing to apply after a failed preview, but staff can assign the columns.
     let is_preview = is_preview && (report.failed.is_none() || !report.columns.is_empty());
-    let mut report = serde_json::to_value(report)?;
-    report["stock_counts"] = json!(stock.len());
+    report.stock_counts = Some(stock.len());
+    let report = serde_json::to_value(report)?;
     let finish =
         "update product_import set report = $2, version = version + 1, state = case when $3 then 'preview' else 'done' end,
              file = case when $3 then file else '' end, stock = $4, stock_by_location = $6, attempts = 0 where version = $1 and seller = $5";

@@ -7,9 +7,9 @@ use catalog_api::{
 };
 use catalog_products::rules::{MAX_TAX_CATEGORY_BYTES, is_tax_category};
 use serde::{Serialize, Serializer};
-use serde_json::json;
 use storefront_types::{Currency, Message, Money};
 use texts::number::Separators;
+use utoipa::ToSchema;
 
 use crate::{
     MoreFields,
@@ -40,7 +40,8 @@ pub(crate) struct Origin {
 }
 
 /// A cell that was refused.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = ImportRefusedCell)]
 pub(crate) struct Refused {
     /// The number of the row in a spreadsheet. 0 for the whole file.
     pub(crate) line: u64,
@@ -49,6 +50,7 @@ pub(crate) struct Refused {
     pub(crate) sku: Option<String>,
     pub(crate) column: String,
     #[serde(flatten, serialize_with = "as_reason")]
+    #[schema(value_type = ImportReason)]
     pub(crate) reason: Message,
 }
 
@@ -64,21 +66,45 @@ impl Refused {
 }
 
 /// Something that the merchant should know, although the import can go on.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = ImportRemark)]
 pub(crate) struct Remark {
     pub(crate) line: u64,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) sku: Option<String>,
     #[serde(flatten, serialize_with = "as_text")]
+    #[schema(value_type = ImportText)]
     pub(crate) message: Message,
 }
 
+#[derive(Serialize, ToSchema)]
+struct ImportReason {
+    reason: String,
+    /// `reason` with its code. Reports of earlier releases lack it.
+    message: Option<Message>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct ImportText {
+    text: String,
+    /// `text` with its code. Reports of earlier releases lack it.
+    message: Option<Message>,
+}
+
 fn as_reason<S: Serializer>(message: &Message, serializer: S) -> Result<S::Ok, S::Error> {
-    json!({"reason": message.text, "message": message}).serialize(serializer)
+    let reason = ImportReason {
+        reason: message.text.clone(),
+        message: Some(message.clone()),
+    };
+    reason.serialize(serializer)
 }
 
 fn as_text<S: Serializer>(message: &Message, serializer: S) -> Result<S::Ok, S::Error> {
-    json!({"text": message.text, "message": message}).serialize(serializer)
+    let text = ImportText {
+        text: message.text.clone(),
+        message: Some(message.clone()),
+    };
+    text.serialize(serializer)
 }
 
 /// What a file wants to do with an optional field.

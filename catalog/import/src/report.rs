@@ -13,6 +13,7 @@ use catalog_products::{
 use comfy_table::Table;
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Message, Money};
+use utoipa::ToSchema;
 
 use crate::{
     file::{Column, FileError, Products},
@@ -35,7 +36,8 @@ const MAX_CHANGES: usize = 10;
 /// Dropped columns in the list. Exports of Magento, or of WooCommerce with extensions, have a hundred.
 const MAX_COLUMNS: usize = 1_000;
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ImportExample)]
 pub(crate) struct Example {
     title: String,
     /// `null` if the product is new.
@@ -45,14 +47,19 @@ pub(crate) struct Example {
     change_messages: Option<Vec<Message>>,
 }
 
-#[derive(Debug, Serialize)]
+#[derive(Debug, Serialize, ToSchema)]
+#[schema(as = ImportRefusedRow)]
 pub(crate) struct RefusedRow {
+    #[schema(value_type = String)]
     file: PathBuf,
     #[serde(flatten)]
     refused: Refused,
 }
 
-#[derive(Debug, Default, Serialize)]
+/// What an import of products does. A report of an earlier release has fewer fields.
+#[derive(Debug, Default, Serialize, ToSchema)]
+#[serde(default)]
+#[schema(as = ProductImportReport)]
 pub(crate) struct Report {
     pub(crate) dry_run: bool,
     /// The currency that the import took for prices without one, because nobody chose it.
@@ -63,6 +70,7 @@ pub(crate) struct Report {
     pub(crate) source: Option<&'static str>,
     /// `source` with its code.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<Message>)]
     pub(crate) source_message: Option<&'static Message>,
     /// The columns of a file that the shop does not know. The merchant can assign them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -114,6 +122,9 @@ pub(crate) struct Report {
     pub(crate) redirects: u64,
     /// Some products that a dry run would create or change.
     pub(crate) examples: Vec<Example>,
+    /// SKUs for which an uploaded file has units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) stock_counts: Option<usize>,
     /// A remark already says that images come from another shop.
     #[serde(skip)]
     pub(crate) names_foreign_pictures: bool,

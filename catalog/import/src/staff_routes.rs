@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, io::Cursor, time::Duration};
 use axum::{body::Bytes, extract::State};
 use catalog_api::{messages, paths::admin as paths};
 use catalog_products::{
-    response::{Answer, OutdatedVersion, database_error},
+    response::{Answer, database_error},
     rules::shorten,
     store,
 };
@@ -26,7 +26,10 @@ use utoipa::{IntoParams, ToSchema};
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
 
-use crate::{command::IMPORT, file::Products, job::PAUSE, redirect_file, source::assigned};
+use crate::{
+    command::IMPORT, file::Products, job::PAUSE, redirect_file, report::Report, source::assigned,
+    units::Units,
+};
 
 /// A request waits this long for the result. Most files need less.
 const RESULT_TIMEOUT: Duration = Duration::from_secs(8);
@@ -40,6 +43,7 @@ struct ProductImport {
     /// The currency of the prices. In a preview, it is the usual one of the shop.
     currency: String,
     /// Counts, examples, and the rows with mistakes.
+    #[schema(value_type = Option<Report>)]
     report: Option<Value>,
     /// The name of the file, if the upload had one.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -217,7 +221,7 @@ async fn upload(
 
 /// Says what the columns of the uploaded file mean, and returns what it would change then.
 #[utoipa::path(post, path = paths::IMPORT_COLUMNS, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
-    request_body = Assignment, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
+    request_body = Assignment, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), (status = 409, body = Problem)))]
 async fn assign(
     State(pool): State<Pool>,
     staff: Staff,
@@ -257,7 +261,7 @@ fn outdated() -> ProblemResponse {
 /// Returns the units in the file of the last import: for each SKU, `locations` by their names in the
 /// file, with an empty name if it has none. `excludes_sold` says that the file is this shop's own kind of
 /// export, which has the available units.
-#[utoipa::path(get, path = paths::IMPORTED_LOCATIONS, params(StockQuery), extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
+#[utoipa::path(get, path = paths::IMPORTED_LOCATIONS, params(StockQuery), extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = BTreeMap<String, Units>)))]
 async fn imported_locations(
     State(pool): State<Pool>,
     staff: Staff,
@@ -279,7 +283,7 @@ async fn imported_locations(
 
 /// Returns the units by SKU in the file of the last import, added up over its locations. `/admin/v1/stock-imports`
 /// accepts 1,000 of them at once.
-#[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = Object)))]
+#[utoipa::path(get, path = paths::IMPORTED_STOCK, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = BTreeMap<String, u32>)))]
 async fn imported_stock(State(pool): State<Pool>, staff: Staff) -> Answer {
     let stock = sqlx::query_scalar(
         "select coalesce(stock, '{}') from product_import where state = 'done' and seller = $1",
@@ -292,7 +296,7 @@ async fn imported_stock(State(pool): State<Pool>, staff: Staff) -> Answer {
 /// Applies the file whose preview `GET` returned. Also needs the permissions `products` and
 /// `prices`.
 #[utoipa::path(post, path = paths::APPLY_IMPORT, params(("If-Match" = String, Header, description = "The ETag of the import", pattern = r#"^"[0-9]{1,18}"$"#)),
-    request_body = Confirmation, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), OutdatedVersion))]
+    request_body = Confirmation, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ProductImport), (status = 409, body = Problem)))]
 async fn apply(
     State(pool): State<Pool>,
     staff: Staff,

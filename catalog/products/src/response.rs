@@ -102,10 +102,10 @@ pub struct LanguageQuery {
 pub enum OutdatedVersion {
     /// Someone changed the product after the caller read it
     #[response(status = 412, content_type = "application/problem+json")]
-    Conflict(#[to_schema] VersionConflict),
+    Conflict(VersionConflict),
     /// The request has no `If-Match`
     #[response(status = 428, content_type = "application/problem+json")]
-    Missing(#[to_schema] Problem),
+    Missing(Problem),
 }
 
 #[expect(

@@ -51,10 +51,10 @@ const SLOW_READER: Duration = Duration::from_secs(10);
 enum Refusal {
     /// `invalid_params` names the wrong field
     #[response(status = 400, content_type = "application/problem+json")]
-    Invalid(#[to_schema] Problem),
+    Invalid(Problem),
     /// The catalog started and has no search index yet
     #[response(status = 503, content_type = "application/problem+json")]
-    Unavailable(#[to_schema] Problem),
+    Unavailable(Problem),
 }
 
 /// Names of one kind that a request can look up.
@@ -283,7 +283,7 @@ struct ChangesQuery {
 }
 
 /// Purges by tag as newline-delimited JSON. Internal.
-#[utoipa::path(get, path = paths::CHANGES, extensions(("x-audience" = json!("services"))), params(ChangesQuery), responses((status = 200, body = CatalogChange), Refusal))]
+#[utoipa::path(get, path = paths::CHANGES, extensions(("x-audience" = json!("services"))), params(ChangesQuery), responses((status = 200, body = CatalogChange, content_type = "application/x-ndjson"), Refusal))]
 async fn changes(
     State(catalog): State<Catalog>,
     StrictQuery(query): StrictQuery<ChangesQuery>,

@@ -39,7 +39,7 @@ pub fn staff_routes() -> OpenApiRouter<Pool> {
 }
 
 /// Returns the synonyms of a language.
-#[utoipa::path(get, path = paths::SYNONYMS, params(("language" = String, Path)), extensions(("x-permission" = json!("search-settings"))),
+#[utoipa::path(get, path = paths::SYNONYMS, params(("language" = String, Path, pattern = "^[a-z]{2}$")), extensions(("x-permission" = json!("search-settings"))),
     responses((status = 200, body = Synonyms)))]
 async fn synonyms(State(pool): State<Pool>, Path(language): Path<String>) -> Answer {
     let name = synonyms_of(&language)?;
@@ -51,7 +51,7 @@ async fn synonyms(State(pool): State<Pool>, Path(language): Path<String>) -> Ans
 }
 
 /// Replaces the synonyms of a language.
-#[utoipa::path(put, path = paths::SYNONYMS, params(("language" = String, Path), ("If-Match" = String, Header, description = "The ETag of the synonyms", pattern = r#"^"[0-9]{1,18}"$"#)),
+#[utoipa::path(put, path = paths::SYNONYMS, params(("language" = String, Path, pattern = "^[a-z]{2}$"), ("If-Match" = String, Header, description = "The ETag of the synonyms", pattern = r#"^"[0-9]{1,18}"$"#)),
     request_body = Synonyms, extensions(("x-permission" = json!("search-settings"))),
     responses((status = 200, body = Synonyms), OutdatedVersion))]
 async fn set_synonyms(

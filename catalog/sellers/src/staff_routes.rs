@@ -39,8 +39,13 @@ use uuid::Uuid;
 struct NewSeller {
     id: SellerId,
     /// Needs `name`, `email` and `country`. The seller can add the others.
-    #[schema(value_type = SellerDetails)]
+    #[serde(default = "no_change")]
+    #[schema(value_type = SellerDetails, required = true)]
     details: Value,
+}
+
+fn no_change() -> Value {
+    json!({})
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -243,7 +248,8 @@ async fn rules(State(pool): State<Pool>) -> Answer {
     Ok(versioned(&rules, version))
 }
 
-/// Changes what the shop asks of its sellers. Those who then lack something stop selling.
+/// Changes what the shop asks of its sellers. Those who then lack something stop selling. The body
+/// replaces the rules, so a missing `is_exempt` means `false`.
 #[utoipa::path(patch, path = paths::SELLER_RULES, params(("If-Match" = String, Header, description = "The ETag of the rules", pattern = r#"^"[0-9]{1,18}"$"#)),
     request_body = SellerRules, extensions(("x-permission" = json!("sellers"))), responses((status = 200, body = SellerRules), OutdatedVersion))]
 async fn set_rules(

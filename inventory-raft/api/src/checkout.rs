@@ -35,6 +35,7 @@ pub fn cart_ids(cart: ReservationId) -> impl Iterator<Item = ReservationId> {
     Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema,
 )]
 #[serde(deny_unknown_fields)]
+#[schema(as = CheckoutTerms)]
 #[non_exhaustive]
 pub struct Terms {
     /// Addresses, contact and payment method.

@@ -71,6 +71,7 @@ pub struct LineRequest {
     /// Locations in order of preference. A single location with all units comes before a split.
     /// Default: all, by name.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 256)]
     pub locations: Vec<LocationId>,
     /// Several locations may provide the units together. This is the default.
     #[serde(default = "yes")]
@@ -82,8 +83,10 @@ pub struct LineRequest {
 #[serde(deny_unknown_fields)]
 pub struct ReserveRequest {
     pub id: ReservationId,
+    #[schema(min_items = 1, max_items = 256)]
     pub lines: Vec<LineRequest>,
     /// Milliseconds until the reservation expires, [`MIN_TTL_MS`] to [`MAX_TTL_MS`].
+    #[schema(minimum = 1_000, maximum = 86_400_000)]
     pub ttl_ms: u64,
     /// The inventory keeps the memo until the reservation is acknowledged.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -95,6 +98,7 @@ pub struct ReserveRequest {
 #[serde(deny_unknown_fields)]
 pub struct PurchaseRequest {
     pub id: ReservationId,
+    #[schema(min_items = 1, max_items = 256)]
     pub lines: Vec<LineRequest>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memo: Option<Memo>,
@@ -110,9 +114,11 @@ pub struct ReplaceRequest {
     /// It may be released or expired already.
     pub old: ReservationId,
     pub id: ReservationId,
+    #[schema(min_items = 1, max_items = 256)]
     pub lines: Vec<LineRequest>,
     /// Makes a reservation. Default: a purchase.
     #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(minimum = 1_000, maximum = 86_400_000)]
     pub ttl_ms: Option<u64>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub memo: Option<Memo>,
@@ -131,6 +137,7 @@ pub struct ReservationCommand {
 #[serde(deny_unknown_fields)]
 pub struct ExtendRequest {
     /// The new time to live in milliseconds. It begins when the inventory executes the command.
+    #[schema(minimum = 1_000, maximum = 86_400_000)]
     pub ttl_ms: u64,
 }
 
@@ -140,6 +147,7 @@ pub struct ExtendRequest {
 #[serde(deny_unknown_fields)]
 pub struct AcknowledgeRequest {
     /// At most [`MAX_BATCH_COMMANDS`].
+    #[schema(max_items = 1_024)]
     pub ids: Vec<ReservationId>,
 }
 
@@ -279,6 +287,7 @@ for_all_commands!(declare);
 pub struct BatchRequest {
     /// 1 to [`MAX_BATCH_COMMANDS`] commands. The inventory runs them in order, and each has its own
     /// outcome.
+    #[schema(min_items = 1, max_items = 1_024)]
     pub commands: Vec<CommandRequest>,
 }
 

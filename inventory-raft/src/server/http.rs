@@ -7,6 +7,7 @@ mod checkout_routes;
 mod cluster_route;
 mod command_routes;
 mod convert;
+mod document;
 mod error;
 mod fast_path;
 mod ledger_route;
@@ -20,7 +21,6 @@ use std::sync::Arc;
 pub(super) use api::Api;
 use axum::{Json, Router, routing::get};
 use storefront_service::{HttpService, routed, with_request_context};
-use utoipa::OpenApi;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 pub(super) fn service(api: Arc<Api>) -> impl HttpService {
@@ -71,14 +71,5 @@ fn router(api: Arc<Api>) -> Router {
 
 /// The OpenAPI 3.1 document of the client API.
 pub fn openapi() -> utoipa::openapi::OpenApi {
-    #[derive(OpenApi)]
-    #[openapi(
-        info(
-            title = "Inventory",
-            description = "Linearizable stock reservations over a Raft cluster."
-        ),
-        components(schemas(inventory_api::Refusal, inventory_api::StockChange))
-    )]
-    struct Document;
-    Document::openapi().merge_from(routes().into_openapi())
+    document::complete(routes().into_openapi())
 }

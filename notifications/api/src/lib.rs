@@ -179,7 +179,7 @@ pub struct Subscriber {
 }
 
 /// `POST /admin/v1/templates/{name}/{language}/preview`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct EmailPreview {
     pub html: String,
 }

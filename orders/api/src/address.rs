@@ -42,7 +42,7 @@ pub struct Address {
     pub region: Option<String>,
     /// Empty or missing only in a country without postcodes.
     #[serde(default)]
-    #[schema(value_type = AddressText)]
+    #[schema(max_length = 120)]
     pub postal_code: String,
     #[schema(value_type = Country)]
     pub country: String,

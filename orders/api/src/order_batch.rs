@@ -61,13 +61,13 @@ pub struct BatchedOrder {
 }
 
 /// `POST /admin/v1/orders/batch`.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct BatchOutcomes {
     pub outcomes: Vec<BatchOutcome>,
 }
 
 /// The new version of an order, or the reason why it did not change.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
 pub struct BatchOutcome {
     pub id: OrderId,
     pub status: u16,

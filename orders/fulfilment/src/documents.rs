@@ -57,7 +57,7 @@ pub(crate) struct InvoiceQuery {
 /// a guest with the order's link. An order has an invoice when it is paid, or when its first parcel
 /// leaves.
 #[utoipa::path(get, tag = "track_routes", path = paths::INVOICE, params(("id" = OrderId, Path), InvoiceQuery),
-    responses((status = 200, body = String, content_type = "text/html"), (status = 400, body = Problem), (status = 401, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200, content((String = "text/html"), (Vec<u8> = "application/pdf"))), (status = 400, body = Problem), (status = 401, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn invoice(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -79,7 +79,7 @@ pub(crate) async fn invoice(
 /// for each part. Sellers get only their own, and count only their own refunds. It also needs the
 /// permission `orders`.
 #[utoipa::path(get, path = paths::admin::DOCUMENT, extensions(("x-permission" = json!("sales")), ("x-seller" = json!(true))), params(("id" = OrderId, Path), ("name" = String, Path)),
-    responses((status = 200, body = String, content_type = "text/html"), (status = 404, body = Problem), (status = 409, body = Problem)))]
+    responses((status = 200, content((String = "text/html"), (Vec<u8> = "application/pdf"))), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn document(
     State(app): State<Arc<App>>,
     staff: Staff,

@@ -8,6 +8,7 @@ mod arrival;
 mod bulk_actions;
 mod commands;
 mod documents;
+mod history_schema;
 mod internal;
 mod jobs;
 mod redaction;
@@ -20,5 +21,7 @@ mod transition;
 mod view;
 
 pub use app::App;
+pub use history_schema::document_history;
 pub use jobs::start_jobs;
+pub use redaction::document_redaction;
 pub use routes::routes;

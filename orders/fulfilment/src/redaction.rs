@@ -2,6 +2,7 @@
 
 use axum::response::Response;
 use http::StatusCode;
+use orders_api::paths::admin;
 use serde::Serialize;
 use serde_json::Value;
 use storefront_service::{ProblemResponse, Staff, missing_permission, private};
@@ -25,6 +26,18 @@ const AMOUNTS: [&str; 15] = [
     "received",
     "excess",
 ];
+
+/// Makes the amounts optional in the schemas of orders and batches. The responses to commands have
+/// the same schemas.
+pub fn document_redaction(document: &mut utoipa::openapi::OpenApi) {
+    let paths = [
+        admin::ORDER,
+        admin::ORDERS,
+        admin::ORDER_BATCH,
+        admin::ORDER_BATCHES,
+    ];
+    storefront_service::openapi::document_redaction(document, &paths, &AMOUNTS);
+}
 
 fn has(permission: Permission) -> bool {
     Staff::current().is_none_or(|staff| staff.has(permission))

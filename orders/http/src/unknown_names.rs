@@ -36,18 +36,24 @@ fn collect(value: &Value, names: &mut ProductNames) {
     }
 }
 
-/// Adds `warnings` to an answer, and the same with codes as `warning_messages`. If no catalog
-/// answers, there are none.
-pub async fn warn(catalog: &CatalogClient, names: &ProductNames, answer: &mut Value) {
+/// One for each name that no product has. If no catalog answers, there are none.
+pub async fn warnings(catalog: &CatalogClient, names: &ProductNames) -> Vec<Message> {
     if *names == ProductNames::default() {
-        return;
+        return Vec::new();
     }
     let asked = catalog.unknown_names(&background_context(), names).await;
-    let Ok(unknown) = asked else { return };
+    let Ok(unknown) = asked else {
+        return Vec::new();
+    };
     let skus = unknown.skus.iter().map(messages::unmatched_sku);
     let tags = unknown.tags.iter().map(messages::unmatched_tag);
     let categories = unknown.categories.iter().map(messages::unmatched_category);
-    let warnings: Vec<Message> = skus.chain(tags).chain(categories).collect();
+    skus.chain(tags).chain(categories).collect()
+}
+
+/// Adds `warnings` to an answer, and the same with codes as `warning_messages`.
+pub async fn warn(catalog: &CatalogClient, names: &ProductNames, answer: &mut Value) {
+    let warnings = warnings(catalog, names).await;
     if !warnings.is_empty() {
         answer["warnings"] = warnings.iter().map(Message::to_string).collect();
         answer["warning_messages"] = json!(warnings);

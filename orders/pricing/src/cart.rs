@@ -123,6 +123,7 @@ pub struct DeliveryPlace {
 
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
+#[schema(as = TestCartLine)]
 pub struct Line {
     pub sku: Sku,
     #[schema(minimum = 1, maximum = 10_000)]

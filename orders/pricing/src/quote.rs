@@ -91,6 +91,7 @@ pub struct QuoteLine {
 
 /// The share of a price that one discount or gift card covers.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = QuoteDeduction)]
 pub struct Deduction {
     pub id: Id,
     pub amount: i64,

@@ -6,6 +6,7 @@ use orders_api::{Address, Contact, OrderStatus, RefundBreakdown};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, LocationId, Money, SellerId, Sku};
+use utoipa::ToSchema;
 use uuid::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -273,7 +274,7 @@ impl Command {
 ///
 /// Without it, cancelled and returned units are first those that were refunded before, shipping goes
 /// back with the last unit, and an amount lowers the price of everything that was ordered.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
 pub struct Covers {
     /// Those of the cancelled or returned units whose money goes back, and other units of which
@@ -289,8 +290,9 @@ pub struct Covers {
 }
 
 /// PostgreSQL keeps these forever, so fields are only added.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(tag = "kind", rename_all = "snake_case")]
+#[schema(as = OrderChange, description = "A change of an order. Amounts are in minor units.")]
 pub enum Change {
     Paid {
         reference: Option<String>,

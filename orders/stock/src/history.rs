@@ -30,7 +30,6 @@ pub(crate) fn is_listed(sku: &Sku) -> bool {
 #[derive(Debug, Serialize, ToSchema)]
 pub struct StockMovement {
     #[serde(flatten)]
-    #[schema(value_type = Object)]
     movement: Movement,
     /// `staff:ID` or `key:ID`. Absent for checkouts: then `id` is the order's id.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -10,6 +10,7 @@ mod incoming;
 mod kinds;
 mod levels;
 mod locations;
+mod views;
 
 use std::sync::Arc;
 

@@ -4,12 +4,14 @@ use catalog_api::Supply;
 use catalog_products::record::{ProductRecord, VariantRecord};
 use serde::Serialize;
 use storefront_types::Sku;
+use utoipa::ToSchema;
 
 use super::Merger;
 
 /// What shoppers could no longer see or buy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
+#[schema(as = ImportLossKind)]
 pub(crate) enum Loss {
     /// A variant that the file replaces.
     Variant,
@@ -37,7 +39,8 @@ fn is_free(record: &ProductRecord, variant: &VariantRecord) -> bool {
     record.sells(variant) && (is_zero || variant.prices.values().any(|amount| *amount == 0))
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, ToSchema)]
+#[schema(as = ImportLoss)]
 pub(crate) struct Lost {
     pub(crate) line: u64,
     #[serde(skip_serializing_if = "Option::is_none")]

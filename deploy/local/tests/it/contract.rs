@@ -4,7 +4,9 @@
 //! states the promise.
 
 mod commands;
+mod corrections;
 mod documents;
+mod schemas;
 
 use std::{
     fs,

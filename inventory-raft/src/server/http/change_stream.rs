@@ -54,7 +54,7 @@ pub(super) struct ChangesQuery {
 }
 
 /// Stock changes as newline-delimited JSON.
-#[utoipa::path(get, path = inventory_api::paths::CHANGES, params(ChangesQuery), responses((status = 200, body = StockChange)))]
+#[utoipa::path(get, path = inventory_api::paths::CHANGES, params(ChangesQuery), responses((status = 200, body = StockChange, content_type = "application/x-ndjson")))]
 pub(super) async fn changes(
     State(api): State<Arc<Api>>,
     StrictQuery(query): StrictQuery<ChangesQuery>,

@@ -192,7 +192,7 @@ pub(super) fn command(request: CommandRequest) -> Parsed<Command> {
 
 /// Reserves stock for a limited time: all lines, or none.
 #[utoipa::path(post, path = inventory_api::paths::RESERVATIONS, request_body = ReserveRequest,
-    responses((status = 201, body = Outcome), (status = 409, body = Refusal)))]
+    responses((status = 201, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal)))]
 async fn reserve(
     State(api): State<Arc<Api>>,
     headers: HeaderMap,
@@ -203,7 +203,7 @@ async fn reserve(
 
 /// Reserves and confirms stock in one command.
 #[utoipa::path(post, path = inventory_api::paths::PURCHASES, request_body = PurchaseRequest,
-    responses((status = 201, body = Outcome), (status = 409, body = Refusal)))]
+    responses((status = 201, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal)))]
 async fn purchase(
     State(api): State<Arc<Api>>,
     headers: HeaderMap,
@@ -286,7 +286,7 @@ async fn acknowledge(
 
 /// Adds received units to a location.
 #[utoipa::path(post, path = inventory_api::paths::RECEIVE, request_body = ReceiveRequest,
-    responses((status = 200, body = Outcome), (status = 422, body = Refusal)))]
+    responses((status = 200, body = Outcome), (status = 422, body = Problem)))]
 async fn receive(State(api): State<Arc<Api>>, StrictJson(body): Body<ReceiveRequest>) -> Answer {
     run(&api, StatusCode::OK, CommandRequest::Receive(body)).await
 }
@@ -315,7 +315,7 @@ async fn count(State(api): State<Arc<Api>>, StrictJson(body): Body<CountRequest>
 /// Sets how many units the shop may sell before it has them. Received units first serve the orders
 /// that were sold in advance.
 #[utoipa::path(post, path = inventory_api::paths::IN_ADVANCE, request_body = InAdvanceRequest,
-    responses((status = 200, body = Outcome), (status = 422, body = Refusal)))]
+    responses((status = 200, body = Outcome), (status = 422, body = Problem)))]
 async fn in_advance(
     State(api): State<Arc<Api>>,
     StrictJson(body): Body<InAdvanceRequest>,

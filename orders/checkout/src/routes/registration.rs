@@ -23,7 +23,7 @@ use crate::{
 /// the same one. The session keeps its cart and orders. If the session already belongs to another
 /// address, the response has a new session with an empty cart.
 #[utoipa::path(post, tag = "account_routes", path = orders_api::paths::REGISTER, extensions(("x-session" = json!("optional"))), request_body = RegisterRequest,
-    responses((status = 201, body = RegisterResponse), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 201, body = RegisterResponse, headers(("Session-Token" = String, description = "The same as `session_token`"))), (status = 400, body = Problem), (status = 401, body = Problem), (status = 503, body = Problem)))]
 pub(crate) async fn register(
     State(app): State<Arc<App>>,
     headers: HeaderMap,

@@ -39,7 +39,7 @@ static PRINTER: Semaphore = Semaphore::const_new(1);
 #[into_params(parameter_in = Query)]
 pub(super) struct MonthQuery {
     /// A month such as `2026-12`, or a day such as `2026-12-24`.
-    #[param(pattern = "^[0-9]{4}-[0-9]{2}(-[0-9]{2})?$")]
+    #[param(pattern = "^[0-9]{4}-(0[1-9]|1[0-2])(-(0[1-9]|[12][0-9]|3[01]))?$")]
     month: String,
     /// The language of the spreadsheet, such as `de`. It decides about the separator and the decimal
     /// sign.

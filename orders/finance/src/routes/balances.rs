@@ -336,6 +336,7 @@ pub(super) struct BookingQuery {
     order: Option<OrderId>,
     seller: Option<String>,
     /// Such as `2026-12`.
+    #[param(pattern = "^[0-9]{4}-(0[1-9]|1[0-2])$")]
     month: Option<String>,
     cursor: Option<String>,
     #[param(minimum = 1, maximum = 200)]

@@ -1,7 +1,10 @@
 //! Staff change many orders with one request, and stop work that waits. `/admin/v1/orders/batch`
 //! answers after the last order. `/admin/v1/order-batches` answers at once.
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 use axum::{
     extract::{Path, State},
@@ -14,8 +17,7 @@ use orders_api::{
 };
 use orders_http::{Answer, database_failed};
 use orders_records::{Claim, TransitionRequest};
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 use storefront_service::{
     ProblemResponse, Staff, StrictJson, StrictQuery, invalid_field, jobs::skip_failed, private,
 };
@@ -62,6 +64,22 @@ pub(crate) struct OpenQuery {
     order: Option<OrderId>,
 }
 
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct OpenBatches {
+    items: Vec<OrderBatch>,
+}
+
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct WaitingOrders {
+    /// `ship`, `cancel` or `refund`, by the id of the order.
+    actions: BTreeMap<String, String>,
+}
+
+#[derive(Debug, Serialize, ToSchema)]
+pub(crate) struct SeenBatch {
+    id: Uuid,
+}
+
 fn batch_id(id: &str) -> Result<Uuid, ProblemResponse> {
     id.parse()
         .map_err(|_| invalid_field("id", messages::invalid_batch_id()))
@@ -106,7 +124,7 @@ impl App {
 /// Tags, cancels, ships or refunds up to 200 orders. `outcomes` has the result for each one, because
 /// a refused order does not stop the others. The work continues if the caller leaves.
 #[utoipa::path(post, path = admin::BATCH, extensions(("x-permission" = json!("orders"))), request_body = Batch,
-    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 400, body = Problem)))]
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = BatchOutcomes), (status = 400, body = Problem)))]
 pub(crate) async fn change(
     State(app): State<Arc<App>>,
     staff: Staff,
@@ -153,7 +171,7 @@ pub(crate) async fn begin(
 
 /// Shows the work of the caller that is unfinished, or has refusals which the caller has not marked as
 /// seen. The newest comes first.
-#[utoipa::path(get, path = admin::ORDER_BATCHES, extensions(("x-permission" = json!("orders"))), params(OpenQuery), responses((status = 200, body = Object)))]
+#[utoipa::path(get, path = admin::ORDER_BATCHES, extensions(("x-permission" = json!("orders"))), params(OpenQuery), responses((status = 200, body = OpenBatches)))]
 pub(crate) async fn list(
     State(app): State<Arc<App>>,
     staff: Staff,
@@ -164,15 +182,15 @@ pub(crate) async fn list(
         None => app.states.open_batches(&staff.to_string()).await,
     };
     let items = found.map_err(database_failed)?;
-    Ok(for_staff(&json!({"items": items})))
+    Ok(for_staff(&OpenBatches { items }))
 }
 
 /// Shows which orders wait to be shipped, cancelled or refunded: `actions` has the action by their id.
-#[utoipa::path(get, path = admin::WAITING_ORDERS, extensions(("x-permission" = json!("orders"))), responses((status = 200, body = Object)))]
+#[utoipa::path(get, path = admin::WAITING_ORDERS, extensions(("x-permission" = json!("orders"))), responses((status = 200, body = WaitingOrders)))]
 pub(crate) async fn waiting_orders(State(app): State<Arc<App>>) -> Answer {
     let found = app.states.waiting_orders(MAX_WAITING).await;
     let actions = found.map_err(database_failed)?;
-    Ok(private(StatusCode::OK, &json!({"actions": actions})))
+    Ok(private(StatusCode::OK, &WaitingOrders { actions }))
 }
 
 /// Shows the progress and the result of some work. That of a refund needs the permission `refunds`.
@@ -238,7 +256,7 @@ pub(crate) async fn start(
 
 /// Takes the caller's finished work out of the caller's list. Safe to repeat.
 #[utoipa::path(post, path = admin::SEE_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = String, Path)),
-    responses((status = 200, body = Object), (status = 400, body = Problem)))]
+    responses((status = 200, body = SeenBatch), (status = 400, body = Problem)))]
 pub(crate) async fn see(
     State(app): State<Arc<App>>,
     staff: Staff,
@@ -247,5 +265,5 @@ pub(crate) async fn see(
     let id = batch_id(&id)?;
     let seen = app.states.see_batch(id, &staff.to_string()).await;
     seen.map_err(database_failed)?;
-    Ok(private(StatusCode::OK, &json!({"id": id.to_string()})))
+    Ok(private(StatusCode::OK, &SeenBatch { id }))
 }

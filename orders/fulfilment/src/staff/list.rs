@@ -37,7 +37,7 @@ pub(crate) struct ListQuery {
     #[param(max_length = 200)]
     q: Option<String>,
     /// Only orders with this tag.
-    #[param(max_length = 40)]
+    #[param(max_length = 200)]
     tag: Option<String>,
     /// Only orders of the last days.
     #[param(minimum = 1, maximum = 3650)]

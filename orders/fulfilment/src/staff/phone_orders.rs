@@ -127,7 +127,7 @@ impl App {
 /// payment when the money arrives.
 #[utoipa::path(post, path = admin::ORDERS, extensions(("x-permission" = json!("sell"))), request_body = PhoneOrder,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
-    responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn create(
     State(app): State<Arc<App>>,
     Context(context): Context,

@@ -76,7 +76,7 @@ impl App {
 /// says why each discount applies or not.
 #[utoipa::path(post, path = "/admin/v1/quotes", request_body = TestCart, extensions(("x-permission" = json!("discounts"))),
     responses((status = 200, body = TestQuotes), (status = 400, description = "`invalid_params` names a wrong field", body = Problem,
-    content_type = "application/problem+json")))]
+    content_type = "application/problem+json"), (status = 404, body = Problem)))]
 pub(crate) async fn quote(
     State(app): State<Arc<App>>,
     Context(context): Context,

@@ -55,6 +55,9 @@ fn document() -> utoipa::openapi::OpenApi {
         }
         let mut stored = schemas[schema].clone();
         stored["properties"]["version"] = json!({"type": "integer", "format": "int64", "description": "The `ETag`. Each change increases it."});
+        if let Some(required) = stored["required"].as_array_mut() {
+            required.push(json!("version"));
+        }
         if matches!(kind, Kind::Discount | Kind::Market) {
             stored["properties"]["warnings"] = json!({"type": "array", "items": {"type": "string"}, "description": "Names in a discount that no product on sale has, or an unlawful fee of a market. `GET` has them with `warnings=true`."});
             stored["properties"]["warning_messages"] = json!({"type": "array", "items": <Message as utoipa::PartialSchema>::schema(), "description": "`warnings` with their codes."});
@@ -129,7 +132,7 @@ fn object_operations(schema: &str, permission: &str) -> Value {
         &[TAKEN, CONFLICT, NO_VERSION],
     );
     change["parameters"] = json!([id, version]);
-    change["requestBody"] = json!({"required": true, "content": {"application/merge-patch+json": {"schema": {"type": "object"}}}});
+    change["requestBody"] = json!({"required": true, "content": {"application/merge-patch+json": {"schema": reference(schema)}}});
 
     let mut delete = operation(
         "Deletes an object.",

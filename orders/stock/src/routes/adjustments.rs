@@ -7,7 +7,7 @@ use axum::extract::State;
 use catalog_api::{ProductNames, Supply};
 use http::{HeaderMap, StatusCode};
 use inventory_api::{
-    BatchRequest, CommandRequest, Consistency, MoveRequest, OutcomeCode, ReceiveRequest,
+    BatchRequest, CommandRequest, Consistency, MoveRequest, OutcomeCode, ReceiveRequest, Stock,
 };
 use orders_api::messages;
 use orders_db::{DatabaseError, within};
@@ -26,7 +26,10 @@ use texts::clean;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use super::levels::is_in_scope;
+use super::{
+    levels::is_in_scope,
+    views::{ChangedStock, StockWarnings},
+};
 use crate::{app::App, history::record_author};
 
 /// Units arrived at a location.
@@ -219,19 +222,21 @@ pub(super) async fn stock_now(
     app: &App,
     sku: &Sku,
     is_new: bool,
-) -> Result<Value, ProblemResponse> {
+) -> Result<ChangedStock, ProblemResponse> {
     let stock = app.stock_after_change(sku).await?;
-    let mut answer = app
-        .with_shelves(Vec::from_iter(stock))
-        .await
-        .pop()
-        .unwrap_or_default();
+    let stock = stock.unwrap_or_else(|| Stock::none(sku.clone()));
+    let mut answer = ChangedStock {
+        stock: app.with_shelf(stock).await,
+        warnings: StockWarnings::default(),
+    };
     if is_new {
         let names = ProductNames {
             skus: BTreeSet::from([sku.to_string()]),
             ..ProductNames::default()
         };
-        unknown_names::warn(&app.catalog, &names, &mut answer).await;
+        for warning in unknown_names::warnings(&app.catalog, &names).await {
+            answer.warnings.add(warning);
+        }
     }
     Ok(answer)
 }
@@ -240,7 +245,7 @@ pub(super) async fn stock_now(
 ///
 /// A new SKU can get its product later. `warnings` names it, because it may be misspelt.
 #[utoipa::path(post, path = "/admin/v1/stock/receive", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Receipt,
-    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 409, body = Problem)))]
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = ChangedStock), (status = 409, body = Problem)))]
 pub(crate) async fn receive(
     State(app): State<Arc<App>>,
     headers: HeaderMap,
@@ -269,7 +274,7 @@ pub(crate) async fn receive(
 
 /// Moves units to another location.
 #[utoipa::path(post, path = "/admin/v1/stock/move", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Transfer,
-    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 409, body = Problem)))]
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = ChangedStock), (status = 409, body = Problem)))]
 pub(crate) async fn move_units(
     State(app): State<Arc<App>>,
     headers: HeaderMap,

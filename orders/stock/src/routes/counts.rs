@@ -9,7 +9,7 @@ use orders_api::messages;
 use orders_http::{Answer, required_key, unavailable};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use storefront_service::{ProblemResponse, StrictJson, invalid_field, private};
 use storefront_types::{CommandId, IdempotencyKey, LocationId, Message, Problem, ProblemType, Sku};
 use time::OffsetDateTime;
@@ -19,6 +19,7 @@ use uuid::Uuid;
 use super::adjustments::{
     check_reason, check_scope, command_id, is_new_sku, prepare, record, refusal, stock_now,
 };
+use super::views::{ChangedStock, StockWarnings};
 use crate::{
     app::App,
     counting::{self, Counted, Measure},
@@ -117,6 +118,14 @@ pub(super) struct ImportedStock {
     items: Vec<FileCount>,
 }
 
+#[derive(Debug, Default, Serialize, ToSchema)]
+pub(super) struct CountedStock {
+    /// The number of SKUs.
+    counted: usize,
+    #[serde(flatten)]
+    warnings: StockWarnings,
+}
+
 fn check_skus(field: &str, units: &BTreeMap<Sku, u32>) -> Result<(), ProblemResponse> {
     if units.len() > MAX_COUNTS || units.keys().any(is_redemption) {
         let reason = messages::invalid_count_skus(messages::Grouped(MAX_COUNTS));
@@ -153,16 +162,9 @@ fn measured<T>(
     }
 }
 
-fn add_warnings(answer: &mut Value, warnings: &[&Message]) {
-    if !warnings.is_empty() {
-        answer["warnings"] = warnings.iter().map(ToString::to_string).collect();
-        answer["warning_messages"] = json!(warnings);
-    }
-}
-
 /// Corrects the stock after a count.
 #[utoipa::path(post, path = "/admin/v1/stock/count", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Count,
-    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 409, body = Problem)))]
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = ChangedStock), (status = 409, body = Problem)))]
 pub(super) async fn count(
     State(app): State<Arc<App>>,
     headers: HeaderMap,
@@ -190,13 +192,15 @@ pub(super) async fn count(
     };
     record(&app, &[id], sku.as_str(), &content).await?;
     let mut answer = stock_now(&app, sku, is_new).await?;
-    add_warnings(&mut answer, &Vec::from_iter(&warning));
+    if let Some(warning) = warning {
+        answer.warnings.add(warning);
+    }
     Ok(private(StatusCode::OK, &answer))
 }
 
 /// Counts up to 1,000 SKUs at one location. For the numbers of a file, use `/admin/v1/stock-imports`.
 #[utoipa::path(post, path = "/admin/v1/stock/counts", extensions(("x-permission" = json!("stock")), ("x-seller" = json!(true))), request_body = Counts,
-    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = Object), (status = 422, body = Problem)))]
+    params(("Idempotency-Key" = inline(IdempotencyKey), Header)), responses((status = 200, body = CountedStock), (status = 422, body = Problem)))]
 pub(super) async fn count_many(
     State(app): State<Arc<App>>,
     headers: HeaderMap,
@@ -207,7 +211,7 @@ pub(super) async fn count_many(
     let (units, measure, field) = measured(body.shelf, body.on_hand)?;
     check_skus(field, &units)?;
     if units.is_empty() {
-        return Ok(private(StatusCode::OK, &json!({"counted": 0})));
+        return Ok(private(StatusCode::OK, &CountedStock::default()));
     }
     let location = &body.location;
     app.stock
@@ -230,12 +234,14 @@ pub(super) async fn count_many(
     }
     let results = app.count(location, measure, &counts).await?;
     let mut done = Vec::new();
-    let mut warnings = Vec::new();
+    let mut warnings = StockWarnings::default();
     for (count, result) in counts.iter().zip(&results) {
         let reason = match result {
             Counted::Done { warning } => {
                 done.push(count.id.uuid());
-                warnings.extend(warning);
+                if let Some(warning) = warning {
+                    warnings.add(warning.clone());
+                }
                 continue;
             }
             // Somebody who repeats a form after a refusal has set the other numbers before.
@@ -255,8 +261,10 @@ pub(super) async fn count_many(
         };
         return Err(refused.into_iter().fold(problem, named).into());
     }
-    let mut answer = json!({"counted": units.len()});
-    add_warnings(&mut answer, &warnings);
+    let answer = CountedStock {
+        counted: units.len(),
+        warnings,
+    };
     Ok(private(StatusCode::OK, &answer))
 }
 

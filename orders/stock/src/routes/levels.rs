@@ -6,12 +6,10 @@ use axum::extract::{Path, State};
 use catalog_api::Supply;
 use futures_util::future::try_join_all;
 use http::StatusCode;
-use inventory_api::{Consistency, Stock, StockAt};
-use orders_api::order_number;
+use inventory_api::{Consistency, Stock};
 use orders_http::{Answer, calling_seller, database_failed, inventory_refused};
 use orders_pricing::is_redemption;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery, background_context, invalid, page_limit, private,
 };
@@ -22,11 +20,12 @@ use storefront_types::{
 use tokio::time::timeout;
 use utoipa::{IntoParams, ToSchema};
 
+use super::views::{IncomingUnits, MAX_UNCOVERED, StockItem, StockLevels, UncoveredUnits};
 use crate::{
     app::App,
     debts::is_untracked,
     history::{StockMovement, is_listed},
-    shelf::{LARGE_READ_TIMEOUT, Shelf},
+    shelf::LARGE_READ_TIMEOUT,
     uncovered::Wanted,
 };
 
@@ -39,19 +38,21 @@ const MAX_FOLLOWED: i64 = 24;
 /// The list also helps without the figures of the shelves, for example while the inventory has no leader.
 const SHELVES_TIMEOUT: Duration = Duration::from_secs(2);
 
-/// Uncovered orders of one SKU in a response.
-const MAX_UNCOVERED: u16 = 100;
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct StockList {
+    items: Vec<StockItem>,
+    next_cursor: Option<String>,
+    /// The names of all locations. Missing with `sku` or `low`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    locations: Option<Vec<String>>,
+}
 
-/// Each of the `locations` has `shelf`, `committed` and `shortfall`, unless a store does not answer.
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct StockDetail {
     #[serde(flatten)]
-    #[schema(value_type = Object)]
-    stock: Value,
-    /// The `order_id`, `order_number`, `location` and `units` of sold units that the shelves lack, up to
-    /// 100. Older orders get their units first.
-    #[schema(value_type = Vec<Object>)]
-    uncovered: Vec<Value>,
+    levels: StockLevels,
+    /// Up to 100. Older orders get their units first.
+    uncovered: Vec<UncoveredUnits>,
     /// 0 if staff set none.
     reorder_point: i64,
     /// `null`: the SKU is not on sale, or no catalog answers.
@@ -96,11 +97,9 @@ pub(crate) fn is_in_scope(sku: &Sku) -> bool {
     calling_seller().is_none_or(|seller| sku.seller() == Some(seller))
 }
 
-/// Lists the stock of all SKUs by name. A page of all SKUs also has the names of all locations.
-///
-/// An SKU with deliveries on the way has `incoming`: their `quantity`, and the earliest `expected_on`.
+/// Lists the stock of all SKUs by name.
 #[utoipa::path(get, path = "/admin/v1/stock", params(StockQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
-    responses((status = 200, body = Object)))]
+    responses((status = 200, body = StockList)))]
 pub(super) async fn list(
     State(app): State<Arc<App>>,
     StrictQuery(mut query): StrictQuery<StockQuery>,
@@ -133,10 +132,12 @@ pub(super) async fn list(
         let found = skus.map(|sku| app.inventory.stock(&context, sku, Consistency::Local));
         let found = try_join_all(found).await.map_err(inventory_refused)?;
         let items = app.listed(query.sku.into_iter().zip(found).collect());
-        return Ok(private(
-            StatusCode::OK,
-            &json!({"items": items.await, "next_cursor": next_cursor}),
-        ));
+        let list = StockList {
+            items: items.await,
+            next_cursor,
+            locations: None,
+        };
+        return Ok(private(StatusCode::OK, &list));
     }
     let (goods, next_cursor) = match &seller {
         Some(seller) => {
@@ -155,39 +156,12 @@ pub(super) async fn list(
         Some(seller) => app.stock.locations_of(seller).await,
         None => app.stock.locations().await.unwrap_or_default(),
     };
-    Ok(private(
-        StatusCode::OK,
-        &json!({"items": items, "next_cursor": next_cursor, "locations": locations}),
-    ))
-}
-
-fn shown(shelf: &Shelf, closed: &[String]) -> Value {
-    let is_closed = |at: &&StockAt| {
-        closed.iter().any(|name| name == at.location.as_str()) && shelf.is_empty_at(&at.location)
+    let list = StockList {
+        items,
+        next_cursor,
+        locations: Some(locations),
     };
-    let level = |at: &StockAt| {
-        let mut level = json!(at);
-        level["shelf"] = json!(shelf.units(&at.location).max(0));
-        level["committed"] = json!(shelf.committed(&at.location));
-        level["shortfall"] = json!(shelf.shortfall(&at.location));
-        level
-    };
-    let mut item = json!(shelf.stock);
-    item["locations"] = shelf
-        .stock
-        .locations
-        .iter()
-        .filter(|at| !is_closed(at))
-        .map(level)
-        .collect();
-    let uncovered = shelf.uncovered.iter().take(MAX_UNCOVERED.into());
-    let uncovered = uncovered.filter(|_| !is_untracked(&shelf.stock));
-    item["uncovered"] = uncovered
-        .map(|one| {
-            json!({"order_id": one.order, "order_number": order_number(one.order), "location": one.location, "units": one.units})
-        })
-        .collect();
-    item
+    Ok(private(StatusCode::OK, &list))
 }
 
 impl App {
@@ -243,7 +217,7 @@ impl App {
     }
 
     /// Adds the units on the way to the stock of SKUs. Leaves out those that have neither.
-    async fn listed(&self, stocks: Vec<(Sku, Option<Stock>)>) -> Vec<Value> {
+    async fn listed(&self, stocks: Vec<(Sku, Option<Stock>)>) -> Vec<StockItem> {
         let skus: Vec<&str> = stocks.iter().map(|(sku, _)| sku.as_str()).collect();
         // The list also helps while PostgreSQL does not answer.
         let incoming = self.incoming.of_skus(&skus).await.unwrap_or_default();
@@ -258,15 +232,17 @@ impl App {
             .with_shelves(stocks.into_iter().filter_map(known).collect())
             .await;
         for item in &mut items {
-            if let Some((quantity, day)) = item["sku"].as_str().and_then(|sku| incoming.get(sku)) {
-                item["incoming"] = json!({"quantity": quantity, "expected_on": day.to_string()});
-            }
+            let on_the_way = incoming.get(item.levels.sku.as_str());
+            item.incoming = on_the_way.map(|(quantity, day)| IncomingUnits {
+                quantity: *quantity,
+                expected_on: day.to_string(),
+            });
         }
         items
     }
 
     /// Adds what the shelves have, and leaves out closed locations.
-    pub(crate) async fn with_shelves(&self, stocks: Vec<Stock>) -> Vec<Value> {
+    async fn with_shelves(&self, stocks: Vec<Stock>) -> Vec<StockItem> {
         if stocks.is_empty() {
             return Vec::new();
         }
@@ -284,14 +260,19 @@ impl App {
         match timeout(SHELVES_TIMEOUT + LARGE_READ_TIMEOUT, read).await {
             Ok(Ok((shelves, closed))) => skus
                 .iter()
-                .map(|sku| shown(&shelves.by_sku[sku], &closed))
+                .map(|sku| StockItem::of(&shelves.by_sku[sku], &closed))
                 .collect(),
             failed => {
                 let error = failed.ok().and_then(Result::err);
                 tracing::warn!(?error, "the stock is shown without its committed units");
-                stocks.iter().map(|stock| json!(stock)).collect()
+                stocks.into_iter().map(StockItem::without_shelves).collect()
             }
         }
+    }
+
+    pub(super) async fn with_shelf(&self, stock: Stock) -> StockItem {
+        let item = self.with_shelves(vec![stock.clone()]).await.pop();
+        item.unwrap_or_else(|| StockItem::without_shelves(stock))
     }
 
     async fn detail(&self, stock: Stock, reorder_point: i64) -> Answer {
@@ -300,20 +281,11 @@ impl App {
             Some(Supply::Counted) if is_untracked(&stock) => Some(Supply::OnOrder),
             supply => supply,
         };
-        let mut stock = self
-            .with_shelves(vec![stock])
-            .await
-            .pop()
-            .unwrap_or_default();
-        let uncovered = stock
-            .as_object_mut()
-            .and_then(|fields| fields.remove("uncovered"));
+        let item = self.with_shelf(stock).await;
         let detail = StockDetail {
             supply,
-            stock,
-            uncovered: uncovered
-                .and_then(|list| serde_json::from_value(list).ok())
-                .unwrap_or_default(),
+            levels: item.levels,
+            uncovered: item.uncovered.unwrap_or_default(),
             reorder_point,
         };
         Ok(private(StatusCode::OK, &detail))

@@ -11,15 +11,25 @@ use inventory_api::{Consistency, Stock};
 use orders_api::messages;
 use orders_db::within;
 use orders_http::{Answer, database_failed, failed, inventory_refused};
+use serde::Serialize;
 use serde_json::json;
 use storefront_service::{ProblemResponse, audit::record_change, background_context, private};
 use storefront_types::{LocationId, MAX_PAGE_LIMIT, Problem, ProblemType, Sku};
+use utoipa::ToSchema;
 
 use crate::app::App;
 
 /// The inventory lists stock only by SKU, so a large shop cannot be searched within a request. Closing
 /// only hides a location, and the job that copies the stock's history opens one that has units.
 const SEARCH_TIME: Duration = Duration::from_secs(3);
+
+#[derive(Debug, Serialize, ToSchema)]
+pub(super) struct ClosedLocation {
+    location: LocationId,
+    /// Always `close`, as in the audit log.
+    kind: &'static str,
+    is_verified: bool,
+}
 
 enum Search {
     Empty,
@@ -81,7 +91,7 @@ impl App {
 /// Safe to repeat. `is_verified` is `false` if three seconds were not enough to look at every SKU; the
 /// location then opens again if the shop finds units there.
 #[utoipa::path(delete, path = "/admin/v1/locations/{name}", params(("name" = LocationId, Path)), extensions(("x-permission" = json!("stock"))),
-    responses((status = 200, body = Object), (status = 404, body = Problem), (status = 409, body = Problem)))]
+    responses((status = 200, body = ClosedLocation), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(super) async fn close_location(
     State(app): State<Arc<App>>,
     Path(name): Path<String>,
@@ -95,7 +105,11 @@ pub(super) async fn close_location(
             .into());
     }
     let is_verified = matches!(search, Search::Empty);
-    let answer = json!({"location": location, "kind": "close", "is_verified": is_verified});
+    let answer = ClosedLocation {
+        location: location.clone(),
+        kind: "close",
+        is_verified,
+    };
     let closed = within(async {
         let mut sql = app.sql.acquire().await?;
         let close = sqlx::query("update stock_location set is_closed = true where name = $1");
@@ -110,7 +124,7 @@ pub(super) async fn close_location(
                 &mut sql,
                 ("stock", location.as_str()),
                 None,
-                Some((0, &answer)),
+                Some((0, &json!(answer))),
             )
             .await?;
         }

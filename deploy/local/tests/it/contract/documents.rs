@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 
 use serde_json::{Map, Value, json};
 
-use super::{assert_kept, releases};
+use super::{assert_kept, corrections::is_correction, releases};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Direction {
@@ -18,6 +18,8 @@ enum Direction {
 
 /// A pair of documents, and the promises that the new one breaks.
 struct Comparison<'a> {
+    /// The name of the document, such as `orders.admin`.
+    name: &'a str,
     old: &'a Value,
     new: &'a Value,
     /// References that were compared already. Schemas can contain themselves.
@@ -88,8 +90,9 @@ fn without_null(schema: &Value) -> Value {
 }
 
 impl<'a> Comparison<'a> {
-    fn of(old: &'a Value, new: &'a Value) -> Self {
+    fn of(name: &'a str, old: &'a Value, new: &'a Value) -> Self {
         Self {
+            name,
             old,
             new,
             seen: BTreeSet::new(),
@@ -98,7 +101,10 @@ impl<'a> Comparison<'a> {
     }
 
     fn breaks(&mut self, place: &str, what: &str) {
-        self.broken.push(format!("{place} {what}"));
+        let promise = format!("{place} {what}");
+        if !is_correction(self.name, &promise) {
+            self.broken.push(promise);
+        }
     }
 
     /// The promises that a comparison would break.
@@ -143,8 +149,14 @@ impl<'a> Comparison<'a> {
             None if alternatives(&new).is_none() => self.plain(place, &old, &new, direction),
             None => self.one_of(place, &old, choices, direction),
             Some(branches) => {
+                // Fields beside a union belong to each of its variants.
+                let shared = json!({"properties": old["properties"], "required": old["required"]});
                 for branch in branches {
-                    self.one_of(place, branch, choices, direction);
+                    let branch = match old["properties"].is_object() {
+                        true => json!({"allOf": [shared, branch]}),
+                        false => branch.clone(),
+                    };
+                    self.one_of(place, &branch, choices, direction);
                 }
             }
         }
@@ -321,8 +333,8 @@ fn without_names(path: &str) -> String {
 }
 
 /// Lists the promises of `old` that `new` breaks.
-fn broken(old: &Value, new: &Value) -> Vec<String> {
-    let mut comparison = Comparison::of(old, new);
+fn broken(name: &str, old: &Value, new: &Value) -> Vec<String> {
+    let mut comparison = Comparison::of(name, old, new);
     let paths: Map<String, Value> = members(&new["paths"])
         .map(|(path, operations)| (without_names(path), operations.clone()))
         .collect();
@@ -357,7 +369,7 @@ fn each_released_document_still_holds() {
                 Some(service) => root.join(service).join("openapi-admin.json"),
                 None => root.join(name).join("openapi.json"),
             };
-            let broken = broken(&read(&path), &read(&today));
+            let broken = broken(name, &read(&path), &read(&today));
             lost.extend(broken.iter().map(|promise| format!("{name}: {promise}")));
             compared += 1;
         }
@@ -381,7 +393,7 @@ fn each_released_event_still_comes() {
             };
             let old = read(&path);
             let new = serde_json::from_slice(&text).unwrap();
-            let mut comparison = Comparison::of(&old, &new);
+            let mut comparison = Comparison::of(name, &old, &new);
             comparison.schema(name, &old, &new, Direction::Response);
             lost.append(&mut comparison.broken);
         }
@@ -404,11 +416,11 @@ fn finds_what_is_gone_newly_required_or_narrower() {
     let response =
         json!({"type": "object", "required": ["id"], "properties": {"id": {"type": "integer"}}});
     let old = document(request.clone(), response.clone());
-    assert_eq!(broken(&old, &old), Vec::<String>::new());
+    assert_eq!(broken("cups", &old, &old), Vec::<String>::new());
     let changed = |pointer: &str, value: Value| {
         let mut new = old.clone();
         *new.pointer_mut(pointer).unwrap() = value;
-        broken(&old, &new)
+        broken("cups", &old, &new)
     };
     let put = "/paths/~1v1~1cups~1{id}/put";
     let sent = format!("{put}/requestBody/content/application~1json/schema");
@@ -455,7 +467,7 @@ fn finds_what_is_gone_newly_required_or_narrower() {
         "name": {"type": "string", "enum": ["a", "b", "c"]}, "note": {"type": ["string", "null"]},
         "color": {"type": "string"}}});
     assert_eq!(
-        broken(&old, &document(additions, response)),
+        broken("cups", &old, &document(additions, response)),
         Vec::<String>::new()
     );
 }

@@ -1,0 +1,57 @@
+//! The schema of the changes in an order's history. `orders-api` has them as plain JSON, because
+//! their type belongs to `orders-records`.
+
+use orders_records::OrderChange;
+use utoipa::{
+    PartialSchema, ToSchema,
+    openapi::{ObjectBuilder, OpenApi, Ref, RefOr, Schema, Type},
+};
+
+/// Gives `change` of a history entry its type.
+pub fn document_history(document: &mut OpenApi) {
+    let Some(components) = &mut document.components else {
+        return;
+    };
+    let Some(RefOr::T(Schema::Object(entry))) = components.schemas.get_mut("HistoryEntry") else {
+        return;
+    };
+    let name = OrderChange::name().into_owned();
+    let reference = RefOr::Ref(Ref::from_schema_name(&name));
+    entry.properties.insert("change".to_owned(), reference);
+    let mut change = OrderChange::schema();
+    if let RefOr::T(Schema::OneOf(kinds)) = &mut change {
+        kinds.items.insert(0, placed());
+    }
+    add_restock(&mut change);
+    let mut schemas = vec![(name, change)];
+    OrderChange::schemas(&mut schemas);
+    components.schemas.extend(schemas);
+}
+
+/// The history stores this beside a cancellation.
+fn add_restock(change: &mut RefOr<Schema>) {
+    let RefOr::T(Schema::OneOf(kinds)) = change else {
+        return;
+    };
+    for kind in &mut kinds.items {
+        let RefOr::T(Schema::Object(kind)) = kind else {
+            continue;
+        };
+        let tag = serde_json::json!(kind.properties.get("kind"));
+        if tag["enum"][0] == "cancelled" || tag["enum"][0] == "cancelled_in_part" {
+            let restock = ObjectBuilder::new()
+                .schema_type(Type::Boolean)
+                .description(Some("`false` if the goods did not return to stock."));
+            kind.properties.insert("restock".to_owned(), restock.into());
+        }
+    }
+}
+
+/// The first entry, which is not stored.
+fn placed() -> RefOr<Schema> {
+    let kind = ObjectBuilder::new()
+        .schema_type(Type::String)
+        .enum_values(Some(["placed"]));
+    let placed = ObjectBuilder::new().property("kind", kind).required("kind");
+    placed.into()
+}
