@@ -6,6 +6,7 @@
 
 mod accounting;
 mod action;
+mod api_document;
 mod assets;
 mod chart;
 mod config;
@@ -147,6 +148,7 @@ fn routes() -> Router<Arc<Services>> {
         .route("/as", post(session::see_as))
         .route("/session/{*step}", post(session::sign_in))
         .route("/assets/{name}", get(assets::asset))
+        .route("/admin/v1/openapi.json", get(api_document::show))
         .route("/admin/v1/{*path}", any(forward::forward))
         .route("/{*path}", any(error_page::no_page))
         .layer(DefaultBodyLimit::max(4 * forward::MAX_UPLOAD_BYTES))

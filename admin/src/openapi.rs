@@ -9,20 +9,9 @@ pub(crate) const ACCOUNTS: &str = include_str!("../../accounts/openapi-admin.jso
 pub(crate) const CATALOG: &str = include_str!("../../catalog/openapi-admin.json");
 pub(crate) const NOTIFICATIONS: &str = include_str!("../../notifications/openapi-admin.json");
 pub(crate) const ORDERS: &str = include_str!("../../orders/openapi-admin.json");
-const INVENTORY: &str = include_str!("../../inventory-raft/openapi.json");
 
-/// Replacements by JSON pointer. The document of `orders` describes some responses only as objects,
-/// and has one schema `Deduction` for two types.
-const ORDERS_OVERLAY: &str = include_str!("openapi/orders_overlay.json");
-
-static DOCUMENTS: LazyLock<[Value; 4]> = LazyLock::new(|| {
-    [
-        orders(),
-        parse(CATALOG),
-        parse(ACCOUNTS),
-        parse(NOTIFICATIONS),
-    ]
-});
+pub(crate) static DOCUMENTS: LazyLock<[Value; 4]> =
+    LazyLock::new(|| [ORDERS, CATALOG, ACCOUNTS, NOTIFICATIONS].map(parse));
 
 fn parse(document: &str) -> Value {
     serde_json::from_str(document).unwrap_or_default()
@@ -30,22 +19,6 @@ fn parse(document: &str) -> Value {
 
 pub(crate) fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {
     object.as_object().into_iter().flatten()
-}
-
-fn orders() -> Value {
-    let mut orders = parse(ORDERS);
-    // `orders` passes on stock levels and movements as the inventory sends them.
-    if let Some(schemas) = orders["components"]["schemas"].as_object_mut() {
-        for (name, schema) in entries(&parse(INVENTORY)["components"]["schemas"]) {
-            schemas.entry(name).or_insert_with(|| schema.clone());
-        }
-    }
-    for (pointer, schema) in entries(&parse(ORDERS_OVERLAY)) {
-        if let Some(target) = orders.pointer_mut(pointer) {
-            target.clone_from(schema);
-        }
-    }
-    orders
 }
 
 /// A place in a document, such as an operation or a schema.

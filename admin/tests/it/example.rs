@@ -41,6 +41,13 @@ impl Example {
     /// `path` ends with the name of the field or of its schema.
     pub(crate) fn of(self, schema: Node, path: &str) -> Value {
         let json = schema.json;
+        match path.rsplit('/').next().unwrap() {
+            "next_cursor" | "report" => return Value::Null,
+            "change" => return json!({"kind": "placed"}),
+            // A problem can contain problems.
+            "problem" if !matches!(self, Self::Minimal) => return Self::Minimal.of(schema, path),
+            _ => {}
+        }
         if let Some(target) = schema.referenced() {
             return self.of(target, &format!("{path}{}", json["$ref"].as_str().unwrap()));
         }
@@ -58,8 +65,6 @@ impl Example {
             json["type"].get(0).unwrap_or(&json["type"]).as_str(),
             &*name,
         ) {
-            (_, "next_cursor" | "report") => Value::Null,
-            (_, "change") => json!({"kind": "placed"}),
             (Some("array"), _) if matches!(self, Self::Minimal) => json!([]),
             (_, "allowed") => json!(["pay", "ship", "cancel", "return", "refund"]),
             (Some("array"), _) => json!([self.of(schema.get("items").unwrap(), path)]),
@@ -89,7 +94,7 @@ impl Example {
         }
         let is_full = matches!(self, Self::Full(_));
         for (name, _) in entries(&schema.json["properties"]) {
-            let is_required = schema.list("required").any(|field| field.json == name);
+            let is_required = required(schema).any(|field| field.json == name);
             if is_full || is_required || ALWAYS_SENT.contains(&name.as_str()) {
                 object[name] = self.of(schema.field(name).unwrap(), &format!("{path}/{name}"));
             }
@@ -106,6 +111,11 @@ impl Example {
     }
 }
 
+/// The mock's caller has all permissions.
+fn required(schema: Node) -> impl Iterator<Item = Node> {
+    schema.list("required").chain(schema.list("x-redacted"))
+}
+
 fn variants(schema: Node) -> impl Iterator<Item = Node> {
     schema
         .list("oneOf")
@@ -115,6 +125,14 @@ fn variants(schema: Node) -> impl Iterator<Item = Node> {
 /// Adds the required fields that a test does not care about. Panics at an undocumented field.
 pub(crate) fn complete(value: &mut Value, schema: Node) {
     let all = schema.flatten();
+    let is_meant = |variant: &Node| {
+        let kind = variant.json["properties"]["kind"]["enum"].get(0);
+        kind.is_some() && kind == value.get("kind")
+    };
+    let meant = all.iter().flat_map(|one| variants(*one)).find(is_meant);
+    if let Some(variant) = meant {
+        return complete(value, variant);
+    }
     match value {
         Value::String(id)
             if id.len() == 1 && all.iter().any(|one| one.json["format"] == "uuid") =>
@@ -137,8 +155,8 @@ pub(crate) fn complete(value: &mut Value, schema: Node) {
             }
             if all.iter().all(|one| variants(*one).count() < 2) {
                 for (name, value) in entries(&Example::Minimal.of(schema, "")) {
-                    let mut required = all.iter().flat_map(|one| one.list("required"));
-                    if required.any(|field| field.json == name) {
+                    let mut wanted = all.iter().flat_map(|one| required(*one));
+                    if wanted.any(|field| field.json == name) {
                         fields.entry(name).or_insert_with(|| value.clone());
                     }
                 }

@@ -3,6 +3,7 @@
 
 #![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
 
+mod api_document;
 mod assistants;
 mod balances;
 mod billing;
