@@ -12,7 +12,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use serde_json::Value;
 use uuid::Uuid;
 
-use crate::wait::saw;
+use crate::{contract::Exchange, wait::saw};
 
 /// Browsers give up after as many.
 const MAX_REDIRECTS: usize = 20;
@@ -177,7 +177,8 @@ impl Client {
     }
 }
 
-/// Awaiting it sends it, and fails the test unless a whole response arrives.
+/// Awaiting it sends it, and fails the test unless a whole response arrives that fits its OpenAPI
+/// document.
 #[must_use]
 #[derive(Debug)]
 pub struct Request {
@@ -238,7 +239,14 @@ impl Request {
 
     /// Returns before the body has arrived, for streams.
     pub async fn stream(self) -> reqwest::Result<reqwest::Response> {
-        let response = self.builder.send().await.map_err(saw)?;
+        self.begin().await.map(|(_, response)| response)
+    }
+
+    async fn begin(self) -> reqwest::Result<(Method, reqwest::Response)> {
+        let (http, request) = self.builder.build_split();
+        let request = request.map_err(saw)?;
+        let method = request.method().clone();
+        let response = http.execute(request).await.map_err(saw)?;
         if let Some(cookies) = self.cookies {
             let mut cookies = cookies.lock().unwrap();
             for cookie in response.headers().get_all("set-cookie") {
@@ -250,17 +258,27 @@ impl Request {
                 };
             }
         }
-        Ok(response)
+        Ok((method, response))
     }
 
     /// For a server that may be down, or may crash.
     pub async fn try_send(self) -> reqwest::Result<Reply> {
-        let response = self.stream().await?;
+        let (method, response) = self.begin().await?;
         let status = response.status().as_u16();
         let url = response.url().clone();
         let headers = response.headers().clone();
         let bytes = Vec::from(response.bytes().await?);
         let text = String::from_utf8_lossy(&bytes).into_owned();
+        let exchange = Exchange {
+            method: &method,
+            path: url.path(),
+            status,
+            headers: &headers,
+            body: &bytes,
+        };
+        if let Some(mismatch) = exchange.mismatch() {
+            panic!("{mismatch}\n{url}: {text}");
+        }
         Ok(saw(Reply {
             status,
             url,

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
 
 mod chromium;
+mod contract;
 mod databases;
 mod http;
 mod inventory;
@@ -17,6 +18,7 @@ mod users;
 mod wait;
 
 pub use chromium::Page;
+pub use contract::skip_contract_checks;
 pub use databases::{database, database_from_template, new_database};
 pub use http::{Client, Reply, Request, field, send};
 pub use inventory::single_node;

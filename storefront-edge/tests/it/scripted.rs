@@ -89,6 +89,7 @@ impl Scripted {
             let script = answering.script.lock().unwrap().clone();
             script(asked)
         });
+        test_support::skip_contract_checks();
         tokio::spawn(async move { axum::serve(listener, routes).await });
         service
     }
@@ -163,6 +164,7 @@ where
 pub(crate) async fn serve(routes: Router) -> String {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
+    test_support::skip_contract_checks();
     tokio::spawn(async move { axum::serve(listener, routes).await });
     address
 }
@@ -258,6 +260,7 @@ impl Edge {
 
     /// Starts a plain cache, without the shop.
     pub(crate) async fn for_origin(url: &str, more: &[&str]) -> Self {
+        test_support::skip_contract_checks();
         let flags = [&["edge", "--origin", url], more].concat();
         Self::running(Config::parse_from(flags)).await
     }

@@ -91,6 +91,7 @@ impl Origin {
             .route("/v1/orders/held", get(held))
             .fallback(any(took))
             .with_state(origin.clone());
+        test_support::skip_contract_checks();
         tokio::spawn(async move { axum::serve(listener, routes).await });
         origin
     }
