@@ -5,6 +5,7 @@ use axum::{
     Json as JsonBody,
     response::{IntoResponse, Response},
 };
+use futures_util::FutureExt;
 use http::{StatusCode, header};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -16,7 +17,8 @@ use uuid::{Builder, Uuid};
 
 pub use crate::patch::FieldChange;
 use crate::{
-    ProblemResponse, Staff, background_context, context, invalid, page_limit, patch::differences,
+    ProblemResponse, Staff, background_context, context, database::Attempt, invalid, page_limit,
+    patch::differences,
 };
 
 /// Entries are deleted after two years.
@@ -152,6 +154,9 @@ pub async fn record_change(
     before: Option<Version<'_>>,
     after: Option<Version<'_>>,
 ) -> Result<(), sqlx::Error> {
+    if let Some(attempt) = Attempt::current() {
+        attempt.note_commit(&mut *sql).boxed().await?;
+    }
     let at = OffsetDateTime::now_utc();
     let content =
         |version: Option<Version<'_>>| version.map_or(Value::Null, |(_, content)| content.clone());

@@ -1,5 +1,6 @@
 //! The PostgreSQL of a service: connections, and the migrations of the schema.
 
+mod attempt;
 mod pool;
 mod statement;
 mod warm;
@@ -13,6 +14,7 @@ use sqlx::{
 };
 use storefront_types::{Problem, ProblemType};
 
+pub(crate) use self::attempt::Attempt;
 use self::pool::RETURN_TIMEOUT;
 pub use self::pool::{Held, Pool, ReturnLimit, Transaction};
 pub use self::warm::note_outage;

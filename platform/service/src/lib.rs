@@ -11,6 +11,8 @@ mod closed_output;
 mod connections;
 mod context;
 #[cfg(feature = "database")]
+pub mod conventions;
+#[cfg(feature = "database")]
 pub mod database;
 mod deadline;
 #[cfg(feature = "events")]

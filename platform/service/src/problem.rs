@@ -6,11 +6,15 @@ use axum::{
 };
 use http::{HeaderValue, StatusCode, header};
 use serde::Serialize;
+use serde_json::{Value, json};
 use storefront_types::{FieldError, Message, Problem, ProblemType};
 
 /// Seconds after which a client may repeat a request, if the problem names no other time. A leader
 /// election takes about that long, and a full queue has room again.
 const RETRY_AFTER_S: u64 = 1;
+
+/// The code of a wrong field whose reason has none. No client translates it, so the reason shows.
+const OTHER_REASON: &str = "invalid";
 
 /// Responds with `application/problem+json` and the problem's status. 429 and 503 carry
 /// `Retry-After`.
@@ -49,12 +53,25 @@ pub fn private(status: StatusCode, body: &impl Serialize) -> Response {
         .into_response()
 }
 
+fn with_codes(problem: &Problem) -> Value {
+    let mut json = json!(problem);
+    let params = json["invalid_params"].as_array_mut().into_iter().flatten();
+    for param in params.filter(|param| param["code"].is_null()) {
+        param["code"] = OTHER_REASON.into();
+    }
+    json
+}
+
 impl IntoResponse for ProblemResponse {
     fn into_response(self) -> Response {
         let status =
             StatusCode::from_u16(self.0.status).unwrap_or(StatusCode::INTERNAL_SERVER_ERROR);
         let retry_after_s = self.0.retry_after_s().unwrap_or(RETRY_AFTER_S);
-        let mut response = (status, Json(self.0)).into_response();
+        let mut response = if self.0.invalid_params.is_empty() {
+            (status, Json(self.0)).into_response()
+        } else {
+            (status, Json(with_codes(&self.0))).into_response()
+        };
         let headers = response.headers_mut();
         headers.insert(
             header::CONTENT_TYPE,
@@ -76,6 +93,16 @@ mod tests {
     use std::time::Duration;
 
     use super::*;
+
+    #[test]
+    fn each_wrong_field_has_a_code() {
+        let sent = with_codes(&Problem::invalid_fields([
+            FieldError::new("note", storefront_types::messages::required()),
+            FieldError::new("tag", "use another one"),
+        ]));
+        assert_eq!(sent["invalid_params"][0]["code"], "required");
+        assert_eq!(sent["invalid_params"][1]["code"], "invalid");
+    }
 
     #[test]
     fn a_refusal_names_the_real_wait() {

@@ -21,6 +21,7 @@ use sqlx_core::{transaction::TransactionManager, try_stream};
 use tokio::{runtime::Handle, time::timeout};
 
 use super::{
+    attempt::Attempt,
     statement::Statement,
     warm::{self, Warm, note_outage},
 };
@@ -164,6 +165,9 @@ fn suspect_the_others(error: &Error) {
 
 impl Transaction {
     pub async fn commit(mut self) -> Result<(), Error> {
+        if let Some(attempt) = Attempt::current() {
+            attempt.note_commit(&mut self).boxed().await?;
+        }
         let depth = PgTransactionManager::get_transaction_depth(&self);
         PgTransactionManager::commit(&mut self).await?;
         self.end(depth);
