@@ -4,6 +4,7 @@
 //! PostgreSQL afterwards. Another region, or a home region without Redis, works on PostgreSQL's
 //! row. docs/develop/carts.md explains how the copies merge, and why no cart is bought twice.
 
+mod addition;
 mod clock;
 mod error;
 mod failovers;
@@ -24,6 +25,7 @@ mod table;
 mod write_behind;
 mod written;
 
+pub(crate) use addition::Addition;
 #[cfg(test)]
 pub(crate) use clock::at;
 pub use clock::{Clock, Moment, SystemClock};

@@ -7,6 +7,7 @@ mod archiving;
 mod balances;
 mod cancelling;
 mod captures;
+mod cart_keys;
 mod catching_up;
 mod check_inventory;
 mod commands;

@@ -176,6 +176,8 @@ impl CartRecord {
         let mut merged = lead.merge_contents(other);
         merged.checkouts.clone_from(&row.checkouts);
         merged.learn_checkouts(self);
+        merged.additions.clone_from(&row.additions);
+        merged.additions.learn(&self.additions);
         // A second cart began while the home region could not save a checkout of the row.
         let may_lack_checkout = self.away.is_some() && other.id == row.id;
         if !follows(lead.id, other.id) && (other.is_undecided() || may_lack_checkout) {

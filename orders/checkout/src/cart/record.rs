@@ -20,6 +20,7 @@ use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Money, OrderId, Sku};
 
 use super::{
+    addition::{Addition, Additions},
     clock::Moment,
     id::{MAX_SUCCESSORS, follows, successor},
     line::{self, CartLine, ParkedCart},
@@ -103,6 +104,8 @@ pub struct CartRecord {
     /// Released versions ignore this field and the following ones, and drop them when they write.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) timestamps: Timestamps,
+    #[serde(default, skip_serializing_if = "Additions::is_empty")]
+    pub(crate) additions: Additions,
     /// When the home region last compared its copy with the row, in milliseconds since the Unix
     /// epoch.
     #[serde(default)]
@@ -209,6 +212,7 @@ impl Default for CartRecord {
             via: None,
             draft: None,
             timestamps: Timestamps::new(),
+            additions: Additions::default(),
             synced_at_ms: 0,
             seen_at_ms: None,
             seen_before_join_ms: None,
@@ -251,6 +255,14 @@ impl CartRecord {
         line::add(&mut self.lines, quote, quantity)?;
         self.changed();
         Ok(())
+    }
+
+    /// Returns whether another request has used the key of this one.
+    pub(crate) fn refuses(&self, addition: Option<&Addition>) -> bool {
+        addition.is_some_and(|addition| {
+            let known = self.additions.with_key_of(addition);
+            known.is_some_and(|known| known != addition)
+        })
     }
 
     pub(crate) fn update(&mut self, sku: &Sku, quantity: u32) -> Result<(), CartRefusal> {
@@ -457,6 +469,7 @@ impl CartRecord {
             self.shown_price = guest.shown_price;
         }
         self.learn_checkouts(guest);
+        self.additions.learn(&guest.additions);
         if is_seen && self.is_priced_like(guest) {
             self.seen_at_ms = guest.seen_at_ms;
         } else {

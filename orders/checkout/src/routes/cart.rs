@@ -8,14 +8,15 @@ use orders_api::{Cart, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRe
 use orders_http::{Answer, failed, unavailable};
 use serde::Deserialize;
 use storefront_service::{
-    Context, ProblemResponse, StrictJson, StrictQuery, invalid_field, private,
+    Context, ProblemResponse, StrictJson, StrictQuery, conventions::key_hash, invalid_field,
+    private,
 };
 use storefront_types::{InvalidCurrency, Problem, ProblemType};
 use utoipa::IntoParams;
 
 use crate::{
     app::App,
-    cart::{CartError, Owner, WantedCurrency},
+    cart::{Addition, CartError, Owner, WantedCurrency},
 };
 
 impl From<CartError> for ProblemResponse {
@@ -93,9 +94,10 @@ pub(super) async fn show(
     Ok(private(StatusCode::OK, &cart))
 }
 
-/// Adds units to the cart.
+/// Adds units to the cart. With an `Idempotency-Key`, a repetition adds nothing, and returns the cart.
 #[utoipa::path(post, tag = "cart_routes", path = orders_api::paths::CART_ADD, extensions(("x-session" = json!("optional"))), request_body = CartRequest,
-    responses((status = 200, body = Cart), (status = 400, body = Problem), (status = 401, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
+    params(("Idempotency-Key" = Option<String>, Header)),
+    responses((status = 200, body = Cart), (status = 422, body = Problem), (status = 400, body = Problem), (status = 401, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn add(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -108,6 +110,8 @@ pub(super) async fn add(
 ) -> Answer {
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
+    let addition = key_hash(&headers);
+    let addition = addition.map(|key| Addition::new(&key, &sku, quantity.get(), currency));
     let quote = app
         .checkouts
         .catalog
@@ -129,9 +133,14 @@ pub(super) async fn add(
         None => quote,
     };
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
-    let shown = checkouts
-        .add(&owner, &quote, quantity.get(), currency)
+    let cart = checkouts
+        .add_once(&owner, &quote, quantity.get(), currency, addition.as_ref())
         .await?;
+    if cart.refuses(addition.as_ref()) {
+        let problem = Problem::new(ProblemType::IdempotencyKeyReused);
+        return Err(problem.detail(messages::idempotency_key_reused()).into());
+    }
+    let shown = checkouts.show_changed(&owner, cart).await;
     Ok(private(StatusCode::OK, &shown))
 }
 

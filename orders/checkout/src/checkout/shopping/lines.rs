@@ -6,7 +6,7 @@ use storefront_types::{Currency, Sku};
 use tokio::time::timeout;
 
 use crate::{
-    cart::{CartError, CartRecord, Owner, WantedCurrency},
+    cart::{Addition, CartError, CartRecord, Owner, WantedCurrency},
     checkout::{checkouts::Checkouts, quoting::own_units::LEADER_TIMEOUT},
 };
 
@@ -88,9 +88,30 @@ impl Checkouts {
         quantity: u32,
         currency: Option<Currency>,
     ) -> Result<Cart, CartError> {
+        let cart = self
+            .add_once(owner, quote, quantity, currency, None)
+            .await?;
+        Ok(self.show_changed(owner, cart).await)
+    }
+
+    /// Adds nothing if the cart knows the key of `addition`.
+    pub(crate) async fn add_once(
+        &mut self,
+        owner: &Owner,
+        quote: &PriceQuote,
+        quantity: u32,
+        currency: Option<Currency>,
+        addition: Option<&Addition>,
+    ) -> Result<CartRecord, CartError> {
         let carts = self.carts.clone();
         let add = async || {
             let added = carts.change(owner, |cart| {
+                if let Some(addition) = addition {
+                    if cart.additions.with_key_of(addition).is_some() {
+                        return Ok(());
+                    }
+                    cart.additions.note(addition);
+                }
                 cart.add(quote, quantity, carts.clock.moment())
             });
             added.await.map(|(cart, ())| cart)
@@ -98,7 +119,7 @@ impl Checkouts {
         let mut added = add().await;
         if let Some(currency) = currency
             && match &added {
-                Ok(cart) => cart.currency() != Some(currency),
+                Ok(cart) => cart.currency() != Some(currency) && !cart.refuses(addition),
                 Err(error) => matches!(error, CartError::Change(CartRefusal::OtherCurrency)),
             }
         {
@@ -110,7 +131,7 @@ impl Checkouts {
                 Err(_) => add().await,
             };
         }
-        Ok(self.show_changed(owner, added?).await)
+        added
     }
 
     /// Sets the quantity of a line. Quantity 0 removes it.
