@@ -8,6 +8,11 @@ use axum::{
     routing::{get, post},
 };
 use storefront_service::{CompleteDocument, batch::with_batches, openapi::add_problem_members};
+use storefront_service::{
+    CompleteDocument,
+    batch::with_batches,
+    conventions::{Conventions, DocumentConventions},
+};
 use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -50,6 +55,10 @@ pub(crate) fn router(accounts: Arc<Accounts>) -> Router {
             accounts.others.catalogs.clone(),
         ),
     ];
+    // Responses have API keys and invitations, of which PostgreSQL must have only hashes.
+    let conventions = Conventions::new(accounts.sql.clone(), accounts.verifier.clone())
+        .with_secret(*accounts.staff_keys.secret());
+    let staff = staff::router(&accounts, conventions.clone());
     let routes = Router::from(public())
         .route(paths::RENEW, post(session::renew))
         .route(paths::ENDED_SESSIONS, get(session::ended))
@@ -57,9 +66,8 @@ pub(crate) fn router(accounts: Arc<Accounts>) -> Router {
         .route(AddressChange::PATH, post(lists::change_addresses))
         .route(WishChange::PATH, post(lists::change_wish_list))
         .route("/openapi.json", get(|| async { Json(openapi()) }))
-        .merge(staff::router(accounts.verifier.clone()))
         .with_state(accounts);
-    with_batches(routes, others)
+    with_batches(conventions.apply(routes, &openapi()).merge(staff), others)
 }
 
 #[derive(utoipa::ToSchema)]
@@ -81,6 +89,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     )]
     struct Document;
     let mut document = Document::openapi().merge_from(public().into_openapi());
+    DocumentConventions.modify(&mut document);
     CompleteDocument.modify(&mut document);
     add_problem_members::<SignInMembers>(&mut document);
     document

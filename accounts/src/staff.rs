@@ -16,8 +16,11 @@ mod views;
 use std::sync::Arc;
 
 use axum::{Router, middleware};
-use storefront_service::{CompleteDocument, StaffGuard, require_permission};
-use storefront_token::Verifier;
+use storefront_service::{
+    CompleteDocument, StaffGuard,
+    conventions::{Conventions, DocumentConventions},
+    require_permission,
+};
 use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -62,10 +65,14 @@ fn unguarded() -> OpenApiRouter<Arc<Accounts>> {
         .routes(routes!(sign_in::sign_out))
 }
 
-pub(crate) fn router(verifier: Verifier) -> Router<Arc<Accounts>> {
-    let guard = StaffGuard::new(verifier, &openapi());
-    let guarded = guarded().route_layer(middleware::from_fn_with_state(guard, require_permission));
-    guarded.merge(unguarded()).into()
+pub(crate) fn router(accounts: &Arc<Accounts>, conventions: Conventions) -> Router {
+    let document = openapi();
+    let guard = StaffGuard::new(accounts.verifier.clone(), &document);
+    let guarded = Router::from(guarded()).with_state(Arc::clone(accounts));
+    conventions
+        .apply(guarded, &document)
+        .route_layer(middleware::from_fn_with_state(guard, require_permission))
+        .merge(Router::from(unguarded()).with_state::<()>(Arc::clone(accounts)))
 }
 
 /// The OpenAPI 3.1 document of the admin API.
@@ -80,6 +87,7 @@ pub fn openapi() -> utoipa::openapi::OpenApi {
     )]
     struct Document;
     let mut document = Document::openapi().merge_from(guarded().merge(unguarded()).into_openapi());
+    DocumentConventions.modify(&mut document);
     CompleteDocument.modify(&mut document);
     document
 }

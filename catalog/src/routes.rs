@@ -16,6 +16,7 @@ use storefront_service::{
     CompleteDocument, StaffGuard,
     audit::VersionConflict,
     openapi::{add_header, add_problem_members, operations},
+    conventions::{Conventions, DocumentConventions},
     require_permission,
 };
 use storefront_tls::Peers;
@@ -61,6 +62,14 @@ impl Api<'_> {
         document_caching(&mut document);
         CompleteDocument.modify(&mut document);
         add_problem_members::<CatalogMembers>(&mut document);
+        DocumentConventions.modify(&mut document);
+        CompleteDocument.modify(&mut document);
+        let routes = match self.resources {
+            Some(all) => Conventions::new(all.pool.clone(), all.verifier.clone())
+                .with_live_fields(&["helpful", "reports"])
+                .apply(routes, &document),
+            None => routes,
+        };
         (routes, document)
     }
 }

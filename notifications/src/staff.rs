@@ -10,8 +10,9 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::FromRow;
 use storefront_service::{
-    CompleteDocument, ProblemResponse, Staff, StaffGuard, StrictJson, StrictQuery, invalid_field,
-    require_permission,
+    CompleteDocument, ProblemResponse, Staff, StaffGuard, StrictJson, StrictQuery,
+    conventions::{Conventions, DocumentConventions},
+    invalid_field, require_permission,
 };
 use storefront_token::Verifier;
 use storefront_types::{OrderId, Page, ProblemType};
@@ -93,6 +94,7 @@ pub fn admin_openapi() -> utoipa::openapi::OpenApi {
     let mut document = others
         .into_iter()
         .fold(document, |document, other| document.merge_from(other));
+    DocumentConventions.modify(&mut document);
     CompleteDocument.modify(&mut document);
     document
 }
@@ -105,13 +107,21 @@ pub(crate) fn router(
     mail_check: mail_check::MailCheck,
     verifier: Verifier,
 ) -> Router {
-    let guard = StaffGuard::new(verifier, &admin_openapi());
-    Router::from(webhook::routes::routes())
+    let document = admin_openapi();
+    let conventions = Conventions::new(queue.sql.clone(), verifier.clone()).with_live_fields(&[
+        "pause_reason",
+        "secret",
+        "waiting",
+    ]);
+    let guard = StaffGuard::new(verifier, &document);
+    let routes = Router::from(webhook::routes::routes())
         .with_state(webhooks)
         .merge(Router::from(messages()).with_state(queue))
         .merge(Router::from(template::routes()).with_state(templates))
         .merge(Router::from(newsletter::staff_routes()).with_state(subscribers))
-        .merge(Router::from(mail_check::routes()).with_state(mail_check))
+        .merge(Router::from(mail_check::routes()).with_state(mail_check));
+    conventions
+        .apply(routes, &document)
         .route_layer(middleware::from_fn_with_state(guard, require_permission))
         .route(
             "/admin/v1/openapi.json",
@@ -223,7 +233,10 @@ async fn write(
         .bind(to.as_ref().map(Target::as_str))
         .bind(texts(&new.language).language);
     let add = add.bind(json!({"order_id": new.order_id, "text": text, "by": staff.to_string()}));
-    add.execute(&queue.sql).await.map_err(database_error)?;
+    // Only a transaction tells a retry after a crash that the message is stored.
+    let mut sql = queue.sql.begin().await.map_err(database_error)?;
+    add.execute(&mut *sql).await.map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     queue.bell.notify_waiters();
     Ok(StatusCode::ACCEPTED)
 }
@@ -235,12 +248,15 @@ async fn send_again(State(queue): State<Queue>, Path(id): Path<String>) -> Resul
          select split_part(event_id, ':', 1) || ':' || gen_random_uuid(), kind, channel, recipient, language, data, now() + interval '3 days', true
          from message where id = $1 and kind <> all($2)",
     );
+    // As for a new message, a retry must know of the commit.
+    let mut sql = queue.sql.begin().await.map_err(database_error)?;
     let again = again
         .bind(id.parse::<Uuid>().ok())
         .bind(kind::private().collect::<Vec<_>>())
-        .execute(&queue.sql)
+        .execute(&mut *sql)
         .await
         .map_err(database_error)?;
+    sql.commit().await.map_err(database_error)?;
     queue.bell.notify_waiters();
     if again.rows_affected() > 0 {
         Ok(StatusCode::ACCEPTED)

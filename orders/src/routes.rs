@@ -3,7 +3,11 @@
 use axum::{Json, Router, middleware, routing::get};
 use orders_http::{Documents, Routes};
 use storefront_service::{
-    CompleteDocument, StaffGuard, audit::VersionConflict, require_permission,
+    CompleteDocument, StaffGuard,
+    audit::VersionConflict,
+    conventions::{Conventions, DocumentConventions},
+    database::Pool,
+    require_permission,
 };
 use storefront_token::Verifier;
 use storefront_types::Problem;
@@ -31,6 +35,19 @@ struct PublicDocument;
 )]
 struct StaffDocument;
 
+/// Read-only fields that change without a new version of their object.
+const LIVE_FIELDS: &[&str] = &[
+    "allowed",
+    "as_of",
+    "effects",
+    "is_late",
+    "log_index",
+    "notes",
+    "uncovered",
+    "warning_messages",
+    "warnings",
+];
+
 /// One value for each feature, so that the router and the documents cannot cover different ones.
 pub(crate) type PerFeature<T> = [T; 9];
 
@@ -50,6 +67,7 @@ fn documents() -> PerFeature<Documents> {
 
 fn merged<D: OpenApi>(
     features: impl IntoIterator<Item = utoipa::openapi::OpenApi>,
+    conventions: Option<DocumentConventions>,
 ) -> utoipa::openapi::OpenApi {
     let mut document = D::openapi();
     features
@@ -57,6 +75,9 @@ fn merged<D: OpenApi>(
         .for_each(|feature| document.merge(feature));
     problems::add_refusals(&mut document);
     orders_fulfilment::document_history(&mut document);
+    if let Some(conventions) = conventions {
+        conventions.modify(&mut document);
+    }
     CompleteDocument.modify(&mut document);
     orders_fulfilment::document_redaction(&mut document);
     problems::add_members(&mut document);
@@ -65,15 +86,18 @@ fn merged<D: OpenApi>(
 
 /// The OpenAPI 3.1 document of `orders`.
 pub fn openapi() -> utoipa::openapi::OpenApi {
-    merged::<PublicDocument>(documents().map(|feature| feature.public))
+    merged::<PublicDocument>(documents().map(|feature| feature.public), None)
 }
 
 /// The OpenAPI 3.1 document of the admin API.
 pub fn admin_openapi() -> utoipa::openapi::OpenApi {
-    merged::<StaffDocument>(documents().map(|feature| feature.staff))
+    merged::<StaffDocument>(
+        documents().map(|feature| feature.staff),
+        Some(DocumentConventions),
+    )
 }
 
-pub(crate) fn router(features: PerFeature<Routes>, verifier: Verifier) -> Router {
+pub(crate) fn router(features: PerFeature<Routes>, pool: Pool, verifier: Verifier) -> Router {
     let mut others = Router::new()
         .route("/openapi.json", get(|| async { Json(openapi()) }))
         .route(
@@ -88,6 +112,11 @@ pub(crate) fn router(features: PerFeature<Routes>, verifier: Verifier) -> Router
         staff_documents.push(document);
         others = others.merge(feature.public).merge(feature.internal);
     }
-    let guard = StaffGuard::new(verifier, &merged::<StaffDocument>(staff_documents));
+    let document = merged::<StaffDocument>(staff_documents, Some(DocumentConventions));
+    // The routes of shoppers must work without PostgreSQL, so they keep the conventions themselves.
+    let staff = Conventions::new(pool, verifier.clone())
+        .with_live_fields(LIVE_FIELDS)
+        .apply(staff, &document);
+    let guard = StaffGuard::new(verifier, &document);
     others.merge(staff.route_layer(middleware::from_fn_with_state(guard, require_permission)))
 }

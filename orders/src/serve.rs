@@ -82,7 +82,7 @@ fn start(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Job
     features.start_jobs(&mut jobs);
     let carts = features.checkout.checkouts.carts.clone();
     Ok((
-        routes::router(features.into_routes(), verifier),
+        routes::router(features.into_routes(), sql.for_requests(), verifier),
         jobs,
         carts,
     ))

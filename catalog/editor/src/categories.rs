@@ -118,6 +118,9 @@ fn checked(path: &str) -> Result<String, ProblemResponse> {
 /// Returns all categories. The `ETag` is the version of the shop's profile, which has their names
 /// and positions.
 #[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<AdminCategory>, headers(("ETag" = String, description = "The version in quotes. Send it as `If-Match` with a change")))))]
+/// Returns all categories. `ETag` and `version` are those of the shop's profile, which has their
+/// names and positions.
+#[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true)), ("x-conventions" = json!(["paging", "version"]))), responses((status = 200, body = Page<AdminCategory>)))]
 pub(crate) async fn list(State(pool): State<Pool>) -> Answer {
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let (version, shop) = read(&mut sql, SHOP).await.map_err(database_error)?;
@@ -129,8 +132,8 @@ pub(crate) async fn list(State(pool): State<Pool>) -> Answer {
 }
 
 /// Creates a category. Products and imports also create those that they name.
-#[utoipa::path(post, path = paths::CATEGORIES, request_body = NewCategory, extensions(("x-permission" = json!("products"))),
-    responses((status = 201, body = AdminCategory)))]
+#[utoipa::path(post, path = paths::CATEGORIES, request_body = NewCategory, extensions(("x-permission" = json!("products")), ("x-conventions" = json!(["idempotency", "version"]))),
+    responses((status = 201, body = AdminCategory, headers(("ETag" = String, description = "The version of the list")))))]
 pub(crate) async fn create(
     State(pool): State<Pool>,
     StrictJson(new): StrictJson<NewCategory>,
@@ -144,10 +147,9 @@ pub(crate) async fn create(
     store::add_categories(&mut sql, [path.as_str()].into_iter())
         .await
         .map_err(database_error)?;
-    Ok(private(
-        StatusCode::CREATED,
-        &category(&ShopProfile::default(), path),
-    ))
+    let (version, shop) = read(&mut sql, SHOP).await.map_err(database_error)?;
+    let created = private(StatusCode::CREATED, &category(&shop, path));
+    Ok(with_etag(created, version))
 }
 
 /// Changes a category. If another one has the new path, both become one.

@@ -188,7 +188,7 @@ async fn tags_like(
 
 /// Finds the SKUs, tags and categories that staff typed, in any case. Products that are not on sale
 /// count, too.
-#[utoipa::path(post, path = paths::NAMES, request_body = Typed, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
+#[utoipa::path(post, path = paths::NAMES, request_body = Typed, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true)), ("x-conventions" = json!([]))),
     responses((status = 200, body = Names)))]
 pub(crate) async fn find_names(
     State(pool): State<Pool>,

@@ -129,6 +129,20 @@ pub(crate) async fn create_redirect(
     Ok(private(StatusCode::CREATED, &saved))
 }
 
+/// Returns one redirect.
+#[utoipa::path(get, path = paths::REDIRECT, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("content"))),
+    responses((status = 200, body = Redirect)))]
+pub(crate) async fn show_redirect(State(pool): State<Pool>, Path(id): Path<String>) -> Answer {
+    let id = redirect_id(&id)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
+    let found = redirects::by_ids(&mut sql, &[id]).await;
+    let found = found.map_err(database_error)?.pop();
+    Ok(private(
+        StatusCode::OK,
+        &found.ok_or(ProblemType::NotFound)?,
+    ))
+}
+
 /// Gives a redirect another target.
 #[utoipa::path(put, path = paths::REDIRECT, params(("id" = Uuid, Path)), request_body = RedirectTarget, extensions(("x-permission" = json!("content"))),
     responses((status = 200, body = Redirect)))]

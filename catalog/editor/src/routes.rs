@@ -91,6 +91,7 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
             redirects::create_redirect
         ))
         .routes(routes!(
+            redirects::show_redirect,
             redirects::change_redirect,
             redirects::delete_redirect
         ))

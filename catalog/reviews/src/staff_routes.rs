@@ -39,7 +39,7 @@ struct AdminReviewsQuery {
 pub fn staff_routes() -> OpenApiRouter<Pool> {
     OpenApiRouter::default()
         .routes(routes!(reviews))
-        .routes(routes!(change))
+        .routes(routes!(show, change))
 }
 
 /// Reviews with what readers report, the oldest first.
@@ -63,6 +63,25 @@ async fn reviews(
     .await
     .map_err(database_error)?;
     Ok(private(StatusCode::OK, &page))
+}
+
+/// Returns one review with what readers report.
+#[utoipa::path(get, path = paths::REVIEW, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("reviews")), ("x-seller" = json!(true))),
+    responses((status = 200, body = AdminReview)))]
+async fn show(
+    State(pool): State<Pool>,
+    staff: Staff,
+    axum::extract::Path(id): axum::extract::Path<String>,
+) -> Answer {
+    let id: Uuid = id.parse().map_err(|_| ProblemType::NotFound)?;
+    let mut sql = pool.acquire().await.map_err(database_error)?;
+    let scope = staff.scope();
+    let page = store::for_staff(&mut sql, scope.as_argument(), None, None, Some(id), 1).await;
+    let review = page.map_err(database_error)?.items.pop();
+    Ok(private(
+        StatusCode::OK,
+        &review.ok_or(ProblemType::NotFound)?,
+    ))
 }
 
 /// Publishes, rejects or answers a review. A seller can only answer.

@@ -73,9 +73,11 @@ struct NewDecision {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 struct SellersQuery {
-    /// Only the first ones. By default, the list has all.
+    /// Most sellers of a page. By default, all.
     #[param(maximum = 65_535)]
     limit: Option<u16>,
+    /// `next_cursor` of the previous page.
+    cursor: Option<String>,
 }
 
 /// Seller management in the admin API.
@@ -112,14 +114,23 @@ async fn list(
     let mut sql = pool.acquire().await.map_err(database_error)?;
     let rules = store::rules(&mut sql).await.map_err(database_error)?;
     let scope = staff.scope();
-    let sellers = store::list(&mut sql, scope.as_argument(), query.limit).await;
-    let sellers = sellers.map_err(database_error)?;
+    let limit = query.limit.unwrap_or(u16::MAX);
+    // A shop has few sellers, and never deletes one, so a later page finds its cursor among all.
+    let wanted = query.cursor.is_none().then(|| limit.saturating_add(1));
+    let sellers = store::list(&mut sql, scope.as_argument(), wanted).await;
+    let mut sellers = sellers.map_err(database_error)?;
+    if let Some(cursor) = &query.cursor {
+        let last = sellers
+            .iter()
+            .position(|seller| seller.id.as_str() == cursor);
+        let last = last.ok_or_else(|| invalid_field("cursor", messages::invalid_cursor()))?;
+        sellers.drain(..=last);
+    }
     let today = OffsetDateTime::now_utc().date();
     let records = sellers.iter().map(|seller| seller.record(rules, today));
-    let page = Page {
-        items: records.collect(),
-        next_cursor: None,
-    };
+    let page = Page::first(records.collect(), limit.into(), |last: &SellerRecord| {
+        last.id.to_string()
+    });
     Ok(private(StatusCode::OK, &page))
 }
 

@@ -83,6 +83,11 @@ impl Connections {
         }
     }
 
+    /// The pool of requests, for code that sets its own deadline.
+    pub fn for_requests(&self) -> Pool {
+        self.sale.clone()
+    }
+
     pub async fn begin(&self) -> Result<Transaction, Error> {
         self.pool().begin().await
     }

@@ -164,6 +164,16 @@ pub async fn list(
     id: Option<&Id>,
     before: Option<(OffsetDateTime, Uuid)>,
 ) -> Result<Vec<Card>, DatabaseError> {
+    list_up_to(sql, id, before, DEFAULT_PAGE_LIMIT).await
+}
+
+/// Like [`list`], for another number of cards.
+pub async fn list_up_to(
+    sql: &Connections,
+    id: Option<&Id>,
+    before: Option<(OffsetDateTime, Uuid)>,
+    limit: u32,
+) -> Result<Vec<Card>, DatabaseError> {
     let which = if id.is_some() {
         "id = $1"
     } else {
@@ -180,7 +190,7 @@ pub async fn list(
         .bind(id.map(Id::as_str))
         .bind(at)
         .bind(last.simple().to_string());
-    within(cards.bind(i64::from(DEFAULT_PAGE_LIMIT)).fetch_all(sql)).await
+    within(cards.bind(i64::from(limit)).fetch_all(sql)).await
 }
 
 /// Blocks a card, or allows it again. The inventory follows with [`Balances::reconcile`].

@@ -7,8 +7,8 @@ use http::StatusCode;
 use orders_api::{Buyer, messages, paths::admin};
 use orders_http::{Answer, cursor, database_failed};
 use serde::Deserialize;
-use storefront_service::{StrictQuery, invalid_field, private};
-use storefront_types::Page;
+use storefront_service::{StrictQuery, invalid_field, page_limit, private};
+use storefront_types::{MAX_PAGE_LIMIT, Page};
 use texts::clean;
 use utoipa::IntoParams;
 
@@ -24,6 +24,9 @@ pub(crate) struct BuyerQuery {
     /// Words of a name, an e-mail address or a phone number.
     #[param(max_length = 200)]
     q: Option<String>,
+    /// Most people of a page. By default, all of its orders.
+    #[param(minimum = 1, maximum = 200)]
+    limit: Option<u32>,
     /// `next_cursor` of the previous page.
     cursor: Option<String>,
 }
@@ -45,6 +48,13 @@ pub(crate) async fn list(
         return Err(invalid_field("q", messages::too_long(200)));
     }
     let after = cursor(query.cursor.as_deref())?;
-    let page = app.states.buyers(text.as_deref(), after).await;
-    Ok(private(StatusCode::OK, &page.map_err(database_failed)?))
+    let limit = page_limit(query.limit.or(Some(MAX_PAGE_LIMIT)))?;
+    let found = app.states.buyers(text.as_deref(), after).await;
+    let Page { items, next_cursor } = found.map_err(database_failed)?;
+    let mut page = Page::first(items, limit, |last| {
+        let nanos = last.placed_at.unix_timestamp_nanos();
+        format!("{nanos}.{}", last.order_id)
+    });
+    page.next_cursor = page.next_cursor.or(next_cursor);
+    Ok(private(StatusCode::OK, &page))
 }

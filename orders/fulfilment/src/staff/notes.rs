@@ -35,8 +35,10 @@ pub(crate) async fn add_note(
             messages::invalid_length(messages::Grouped(2_000)),
         ));
     }
-    let key = idempotency_key(&headers)?
-        .map_or_else(|| Uuid::new_v4().to_string(), |key| key.as_str().to_owned());
+    let key = idempotency_key(&headers)?.map_or_else(
+        || Uuid::new_v4().to_string(),
+        |key| format!("{staff} {key}"),
+    );
     if !app
         .states
         .add_note(order, &key, &staff.to_string(), &text)

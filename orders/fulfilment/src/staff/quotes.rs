@@ -74,7 +74,7 @@ impl App {
 
 /// Returns what a cart costs with the saved settings, and with the draft of a discount. `explain`
 /// says why each discount applies or not.
-#[utoipa::path(post, path = "/admin/v1/quotes", request_body = TestCart, extensions(("x-permission" = json!("discounts"))),
+#[utoipa::path(post, path = "/admin/v1/quotes", request_body = TestCart, extensions(("x-permission" = json!("discounts")), ("x-conventions" = json!([]))),
     responses((status = 200, body = TestQuotes), (status = 400, description = "`invalid_params` names a wrong field", body = Problem,
     content_type = "application/problem+json"), (status = 404, body = Problem)))]
 pub(crate) async fn quote(

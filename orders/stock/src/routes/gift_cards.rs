@@ -14,12 +14,11 @@ use orders_records::{
 };
 use serde::{Deserialize, Serialize};
 use storefront_service::{
-    ProblemResponse, Staff, StrictJson, StrictQuery, background_context, invalid_field, private,
+    ProblemResponse, Staff, StrictJson, StrictQuery, background_context, invalid_field, page_limit,
+    private,
 };
 use storefront_token::Permission;
-use storefront_types::{
-    Currency, DEFAULT_PAGE_LIMIT, IdempotencyKey, Message, Money, Page, Problem, ProblemType,
-};
+use storefront_types::{Currency, IdempotencyKey, Message, Money, Page, Problem, ProblemType};
 use utoipa::{IntoParams, ToSchema};
 
 use super::{gift_card_totals::balance, levels::HistoryQuery};
@@ -70,6 +69,9 @@ pub(super) struct CardPatch {
 #[serde(deny_unknown_fields)]
 #[into_params(parameter_in = Query)]
 pub(super) struct CardQuery {
+    #[param(minimum = 1, maximum = 200)]
+    limit: Option<u32>,
+    /// `next_cursor` of the previous page.
     cursor: Option<String>,
 }
 
@@ -111,15 +113,14 @@ pub(super) async fn list(
     StrictQuery(query): StrictQuery<CardQuery>,
 ) -> Answer {
     let before = cursor(query.cursor.as_deref())?;
-    let items = gift_cards::list(&app.sql, None, before)
+    let limit = page_limit(query.limit)?;
+    let items = gift_cards::list_up_to(&app.sql, None, before, limit + 1)
         .await
         .map_err(database_failed)?;
-    let last = items
-        .last()
-        .filter(|_| items.len() == DEFAULT_PAGE_LIMIT as usize);
-    let next_cursor =
-        last.map(|last| format!("{}.{}", last.created_at.unix_timestamp_nanos(), last.id));
-    Ok(private(StatusCode::OK, &Page { items, next_cursor }))
+    let page = Page::first(items, limit, |last| {
+        format!("{}.{}", last.created_at.unix_timestamp_nanos(), last.id)
+    });
+    Ok(private(StatusCode::OK, &page))
 }
 
 /// Returns the balance of a gift card, and its uses.
