@@ -30,6 +30,26 @@ pub(crate) async fn hire(running: &Running) -> Staff {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_repeated_request_gets_the_same_secret_which_postgresql_lacks() {
+    let running = Running::start().await;
+    let owner = hire(&running).await;
+    let request = json!({"name": "Warehouse", "permissions": ["stock"], "days": 1});
+    let key = Uuid::new_v4();
+    let first = owner.post("api-keys", &request).key(key).await.expect(201);
+    let in_us = running.us.post("/admin/v1/api-keys", &request);
+    let again = in_us.token(&owner.token).key(key).await.expect(201);
+    assert_eq!(again.json(), first.json());
+
+    let stored: Vec<u8> = sqlx::query_scalar("select id || response from idempotent_request")
+        .fetch_one(&mut running.sql().await)
+        .await
+        .unwrap();
+    let stored = String::from_utf8_lossy(&stored);
+    assert!(!stored.contains(first.json()["secret"].as_str().unwrap()));
+    assert!(!stored.contains(&key.to_string()));
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_key_cannot_create_an_owner_and_a_removed_owner_cannot_come_back() {
     let running = Running::start().await;
     let owner = hire(&running).await;

@@ -6,6 +6,7 @@ mod admin;
 mod brand;
 mod demo;
 mod export;
+mod idempotency;
 mod images;
 mod import;
 mod import_again;

@@ -439,3 +439,21 @@ async fn the_id_of_a_discount_follows_from_its_name() {
     let left = running.count("discount_name").await;
     assert_eq!(left, 1);
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_retry_learns_of_a_discount_whose_response_was_lost() {
+    let running = Running::start().await;
+    let orders = running.orders(None, &[]).await;
+    let owner = as_owner(&orders);
+    let lose_responses = "alter table idempotent_request add check (response is null)";
+    running.execute(lose_responses).await;
+    let discount = json!({"effect": {"kind": "order", "off": {"ppm": 1_000}}});
+    owner
+        .post("discounts", &discount)
+        .key("k")
+        .await
+        .expect(201);
+    let retried = owner.post("discounts", &discount).key("k").await;
+    retried.expect(422).has("its response is lost");
+    assert_eq!(running.count("setting where kind = 'discount'").await, 1);
+}

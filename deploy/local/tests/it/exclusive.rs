@@ -7,6 +7,7 @@
 mod assistants;
 mod catalogs;
 mod consumer_law;
+mod conventions;
 mod coupons;
 mod crossings;
 mod digital_goods;

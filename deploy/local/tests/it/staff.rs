@@ -24,27 +24,32 @@ pub(crate) fn hire(running: &Running, role: &str) -> Staff {
 /// A colleague with a browser without scripts.
 pub(crate) struct Dashboard(Client);
 
+/// The secret of a new API key with all permissions.
+pub(crate) async fn api_key(running: &Running) -> String {
+    // The key needs a creator. It must not stay, because `create-owner` refuses a second owner.
+    let creator = Uuid::new_v4();
+    let add = format!(
+        "insert into staff (id, name, email, role) values ('{creator}', 'Pat', '{creator}@example.org', 'owner')"
+    );
+    sql(running, "accounts", &add);
+    let key = json!({"name": "till", "permissions": Permission::ALL, "days": 1});
+    let permissions = Permission::ALL.iter().copied().collect();
+    let now = OffsetDateTime::now_utc();
+    let home = "eu".parse().unwrap();
+    let claims = Claims::of_staff(Kind::Staff, creator, permissions, &home, now);
+    let token = running.keys("staff").sign(&claims);
+    let accounts = Staff::new(running.address(ProcessKind::Accounts), token);
+    let created = accounts.post("api-keys", key).await;
+    let remove = format!("delete from staff where id = '{creator}'");
+    sql(running, "accounts", &remove);
+    let key = created.expect(201).json();
+    key["secret"].as_str().unwrap().to_owned()
+}
+
 impl Dashboard {
     /// Signs in with an API key.
     pub(crate) async fn open(running: &Running) -> Self {
-        // The key needs a creator. It must not stay, because `create-owner` refuses a second owner.
-        let creator = Uuid::new_v4();
-        let add = format!(
-            "insert into staff (id, name, email, role) values ('{creator}', 'Pat', '{creator}@example.org', 'owner')"
-        );
-        sql(running, "accounts", &add);
-        let key = json!({"name": "till", "permissions": Permission::ALL, "days": 1});
-        let permissions = Permission::ALL.iter().copied().collect();
-        let now = OffsetDateTime::now_utc();
-        let home = "eu".parse().unwrap();
-        let claims = Claims::of_staff(Kind::Staff, creator, permissions, &home, now);
-        let token = running.keys("staff").sign(&claims);
-        let accounts = Staff::new(running.address(ProcessKind::Accounts), token);
-        let created = accounts.post("api-keys", key).await;
-        let remove = format!("delete from staff where id = '{creator}'");
-        sql(running, "accounts", &remove);
-        let key = created.expect(201).json();
-        let cookie = format!("staff={}", key["secret"].as_str().unwrap());
+        let cookie = format!("staff={}", api_key(running).await);
         Self(
             running
                 .client(ProcessKind::Admin)
