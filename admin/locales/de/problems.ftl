@@ -79,6 +79,9 @@ problem-invalid_length = verwenden Sie 1 bis { $max } Zeichen
 problem-too_long = verwenden Sie höchstens { $max } Zeichen
 problem-invalid_line = verwenden Sie 1 bis { $max } Zeichen in einer Zeile
 problem-version_conflict = jemand hat das inzwischen geändert; prüfen Sie den neuen Stand und wiederholen Sie Ihre Änderung
+problem-invalid_timestamp = geben Sie eine Zeit wie 2026-11-21T15:00:00Z an
+problem-invalid_metadata_key = ein Schlüssel hat 1 bis { $max } Zeichen in einer Zeile
+problem-external_id_taken = ein anderes Objekt hat diese externe ID; die Liste findet es mit ?external_id=
 problem-invalid_language_tag = verwenden Sie ein Sprachkürzel wie de oder pt-BR
 problem-empty_file = die Datei ist leer
 problem-not_a_customer_export = die Spalte { $column } fehlt; wählen Sie den Kundenexport von Shopify
@@ -331,6 +334,9 @@ problem-order_has_waiting_command = ein anderer Versand, eine Erstattung oder ei
 problem-manual_payment_not_found = Eintrag { $version } des Verlaufs ist keine manuelle Zahlung oder bereits storniert
 problem-no_refund_to_retry = diese Bestellung hat keine fehlgeschlagene Erstattung, die noch ganz offen ist; überweisen Sie den Rest selbst und erfassen Sie ihn
 problem-too_many_units = Sie haben { $count } Stück von { $sku } angegeben, möglich sind nur { $max }
+problem-unknown_event_type = wählen Sie aus { $types }
+problem-events_deleted = der Shop hat Ereignisse nach diesem Cursor gelöscht; holen Sie cursor=now, lesen Sie alle Bestellungen, und folgen Sie dann dem Feed
+problem-events_lost = die Datenbank wurde wiederhergestellt und kennt diesen Cursor nicht; holen Sie cursor=now, lesen Sie alle Bestellungen, und folgen Sie dann dem Feed
 problem-too_many_tags = eine Bestellung hat höchstens { $max } Tags; entfernen Sie zuerst einen
 problem-too_many_lines = eine Bestellung hat höchstens { $max } Positionen
 problem-payment_failed = die Zahlung dieser Bestellung ist fehlgeschlagen, daher darf die Ware nicht versendet werden; bitten Sie den Kunden um Zahlung und erfassen Sie diese, versuchen Sie die Zahlung erneut, oder stornieren Sie die Bestellung

@@ -210,6 +210,8 @@ pub mod paths {
     pub mod admin {
         pub const ORDERS: &str = "/admin/v1/orders";
         pub const ORDER: &str = "/admin/v1/orders/{id}";
+        /// `GET`: the event feed.
+        pub const EVENTS: &str = "/admin/v1/events";
         /// `POST`: changes up to 200 orders.
         pub const BATCH: &str = "/admin/v1/orders/batch";
         /// `POST`: begins work on up to 1,000 orders. `GET`: the open work of the caller.

@@ -21,6 +21,11 @@ storefront_types::declare_messages! {
         "this order has no failed refund that is still owed in full; send the rest yourself, and record it";
     too_many_units(count, sku, max) =
         "the command names {count} units of {sku}, but only {max} are possible";
+    unknown_event_type(types) = "use one of {types}";
+    events_deleted() =
+        "the shop has deleted events after this cursor; take cursor=now, list all orders, and then follow the feed";
+    events_lost() =
+        "the database was restored, and does not know this cursor; take cursor=now, list all orders, and then follow the feed";
     too_many_tags(max) = "an order has at most {max} tags; remove one first";
     too_many_lines(max) = "an order has at most {max} lines";
     payment_failed() =

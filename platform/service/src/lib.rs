@@ -36,6 +36,7 @@ mod spans;
 mod staff;
 mod start;
 pub mod testing;
+mod time_parameter;
 mod versions;
 mod writes;
 
@@ -66,4 +67,5 @@ pub use shutdown::shutdown_on_signal;
 pub use spans::{TraceArgs, in_database_span};
 pub use staff::{Staff, StaffGuard, missing_permission, require_permission};
 pub use start::ServiceArgs;
+pub use time_parameter::time_parameter;
 pub use versions::{expected_version, with_etag};

@@ -41,6 +41,10 @@ crate::declare_messages! {
     invalid_line(max) = "use 1 to {max} characters on one line";
     version_conflict() =
         "someone changed the object after you read it; read it again, and repeat your change";
+    invalid_timestamp() = "use a time such as 2026-11-21T15:00:00Z";
+    invalid_metadata_key(max) = "a key has 1 to {max} characters on one line";
+    external_id_taken() =
+        "another object has this external id; the list finds it with ?external_id=";
     invalid_language_tag() = "use a language tag such as en or pt-BR";
     empty_file() = "the file is empty";
     workbook_too_large() = "the workbook is too large; save it as CSV";
