@@ -113,7 +113,7 @@ async fn one(
         }
     };
     let title = saved.record.title.clone();
-    patched(sql, id, saved.revision.version, saved.record, patch)
+    patched(sql, saved, patch)
         .await
         .map(drop)
         .map_err(|ProblemResponse(mut problem)| {

@@ -18,11 +18,12 @@ use storefront_service::{
     merge_patch, private, with_etag,
 };
 use storefront_token::{Permission, Scope};
-use storefront_types::{Problem, ProblemType, ProductId, SellerId};
+use storefront_types::{OwnFields, Problem, ProblemType, ProductId, SellerId};
 
 use crate::{
     categories,
-    fields::{fields, parse_product},
+    fields::fields,
+    own_fields::{self, WithOwnFields, parse_with_own_fields},
     seo::Seo,
 };
 
@@ -64,7 +65,11 @@ async fn categorize(
 }
 
 /// Stores a new product, and commits the SQL transaction.
-pub(crate) async fn created(mut sql: Transaction, mut product: ProductRecord) -> Answer {
+pub(crate) async fn created(
+    mut sql: Transaction,
+    mut product: ProductRecord,
+    own: &OwnFields,
+) -> Answer {
     if product.is_test() {
         let staff = Staff::current().ok_or(ProblemType::Unauthenticated)?;
         staff.require(Permission::Drills)?;
@@ -75,6 +80,9 @@ pub(crate) async fn created(mut sql: Transaction, mut product: ProductRecord) ->
         .map_err(not_written)?;
     refuse_conflict(&conflict)?;
     let id = ProductId::new(id);
+    if !own.is_empty() {
+        own_fields::save(&mut sql, id, own).await?;
+    }
     let mut response = published(StatusCode::CREATED, sql, id, None).await?;
     if let Ok(location) = HeaderValue::from_str(&paths::PRODUCT.replace("{id}", &id.to_string())) {
         response.headers_mut().insert(header::LOCATION, location);
@@ -91,18 +99,18 @@ fn complete_skus(patch: &mut Value, owner: &SellerId) {
 }
 
 /// Applies a merge patch to a product that the SQL transaction has locked.
-pub(crate) async fn patched(
-    mut sql: Transaction,
-    id: ProductId,
-    version: i64,
-    current: ProductRecord,
-    mut patch: Value,
-) -> Answer {
+pub(crate) async fn patched(mut sql: Transaction, saved: Saved, mut patch: Value) -> Answer {
+    let id = saved.revision.id;
+    let version = saved.revision.version;
+    let before = content(&saved)?;
+    let current = saved.record;
     if let Some(owner) = &current.owner {
         complete_skus(&mut patch, owner);
     }
-    let before = content(current.clone())?;
-    let mut product = parse_product(merged(before.clone(), patch)?, Some(&current))?;
+    let (mut product, own) = parse_with_own_fields(merged(before.clone(), patch)?, Some(&current))?;
+    if own != saved.own_fields {
+        own_fields::save(&mut sql, id, &own).await?;
+    }
     if product.category != current.category {
         categorize(&mut sql, &mut product).await?;
     }
@@ -120,7 +128,7 @@ pub(crate) async fn seen(
     scope: &Scope,
     id: ProductId,
     headers: &HeaderMap,
-) -> axum::response::Result<(i64, ProductRecord)> {
+) -> axum::response::Result<Saved> {
     let seen = expected_version(headers)?;
     let saved = find(sql, scope, id).await?;
     let version = saved.revision.version;
@@ -128,7 +136,7 @@ pub(crate) async fn seen(
         let conflict = audit::version_conflict(sql, (KIND, &id.to_string()), seen, version).await;
         return Err(conflict.map_err(database_error)?.into());
     }
-    Ok((version, saved.record))
+    Ok(saved)
 }
 
 /// Commits the SQL transaction of a change, which notifies the catalogs. Returns the product with
@@ -147,7 +155,7 @@ pub(crate) async fn published(
         .map_err(database_error)?
         .ok_or(ProblemType::NotFound)?;
     let version = saved.revision.version;
-    let after = content(saved.record.clone())?;
+    let after = content(&saved)?;
     audit::record_change(
         &mut sql,
         (KIND, &id.to_string()),
@@ -161,9 +169,11 @@ pub(crate) async fn published(
 }
 
 /// The fields of a product as JSON.
-pub(crate) fn content(record: ProductRecord) -> Result<Value, ProblemResponse> {
-    let fields = Seo::of(&record).beside(fields(record));
-    serde_json::to_value(fields).map_err(|_| ProblemType::Internal.into())
+pub(crate) fn content(saved: &Saved) -> Result<Value, ProblemResponse> {
+    let fields = Seo::of(&saved.record).beside(fields(saved.record.clone()));
+    let mut content = serde_json::to_value(fields).map_err(|_| ProblemType::Internal)?;
+    own_fields::add_to(&mut content, &saved.own_fields);
+    Ok(content)
 }
 
 fn merged(mut document: Value, patch: Value) -> Result<Value, ProblemResponse> {
@@ -230,5 +240,9 @@ pub(crate) fn answer(status: StatusCode, saved: Saved) -> Response {
         revision: saved.revision,
         fields: fields(saved.record),
     });
+    let product = WithOwnFields {
+        fields: product,
+        own: saved.own_fields,
+    };
     with_etag(private(status, &product), version)
 }

@@ -8,7 +8,7 @@ use serde_json::json;
 use storefront_service::database::Pool;
 use storefront_service::{Staff, StrictJson};
 use storefront_token::Permission;
-use storefront_types::{Problem, ProductId, SellerId};
+use storefront_types::{OwnFields, Problem, ProductId, SellerId};
 use utoipa::ToSchema;
 
 use crate::{
@@ -44,5 +44,10 @@ pub(crate) async fn copy(
     });
     copy.variants = variants.collect();
     copy.owner = Some(owner);
-    created(sql, parse_product(json!(copy), None)?).await
+    created(
+        sql,
+        parse_product(json!(copy), None)?,
+        &OwnFields::default(),
+    )
+    .await
 }

@@ -7,6 +7,7 @@ mod change;
 mod copies;
 mod fields;
 mod names;
+mod own_fields;
 mod redirects;
 mod routes;
 mod seo;

@@ -8,8 +8,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use catalog_api::{
-    AdminListItem, AdminProduct, Image, ProductFields, ProductState, messages,
-    paths::admin as paths,
+    AdminProduct, Image, ProductFields, ProductState, messages, paths::admin as paths,
 };
 use catalog_images::ImageStore;
 use catalog_products::{
@@ -26,11 +25,14 @@ use storefront_service::database::Pool;
 use storefront_service::{
     Staff, StrictJson, StrictQuery, audit,
     audit::{AuditEntry, AuditQuery},
-    invalid_field, page_limit, private,
+    invalid_field, page_limit, private, time_parameter,
 };
 use storefront_token::Permission;
-use storefront_types::{Page, Problem, ProductId, SellerId};
-use utoipa::IntoParams;
+use storefront_types::{OwnFields, Page, Problem, ProductId, SellerId};
+use utoipa::{
+    IntoParams, PartialSchema,
+    openapi::{OpenApi, RefOr, Schema},
+};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
@@ -39,9 +41,11 @@ use crate::{
         answer, check_prices, content, created, find, not_written, patched, product_id, published,
         seen,
     },
-    copies,
-    fields::parse_product,
-    names, redirects, seo, shop, variants,
+    copies, names,
+    own_fields::{self, ListedProduct, parse_with_own_fields},
+    redirects,
+    seo::Seo,
+    shop, variants,
 };
 
 /// A product with 2,048 variants has 400 KB.
@@ -57,6 +61,12 @@ struct ListQuery {
     state: Option<ProductState>,
     /// Only the products of this seller. A seller always gets its own ones.
     seller: Option<SellerId>,
+    /// Only products whose `updated_at` is this time (RFC 3339) or later. Ask with a minute of overlap.
+    #[param(format = DateTime)]
+    updated_since: Option<String>,
+    /// Only the product with this `external_id`.
+    #[param(min_length = 1, max_length = 255)]
+    external_id: Option<String>,
     /// At most 200.
     #[param(minimum = 1, maximum = 200)]
     limit: Option<u32>,
@@ -101,13 +111,14 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(brand_images::upload, brand_images::remove))
         .routes(routes!(copies::copy))
         .routes(routes!(audit_log));
-    seo::document(routes.get_openapi_mut());
+    document::<Seo>(routes.get_openapi_mut());
+    document::<OwnFields>(routes.get_openapi_mut());
     routes
 }
 
 /// Products, the newest first.
 #[utoipa::path(get, path = paths::PRODUCTS, params(ListQuery), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
-    responses((status = 200, body = Page<AdminListItem>)))]
+    responses((status = 200, body = Page<ListedProduct>)))]
 async fn list(
     State(pool): State<Pool>,
     staff: Staff,
@@ -120,11 +131,17 @@ async fn list(
         .map(|cursor| cursor.parse().map_err(|_| bad_cursor()))
         .transpose()?;
     let search = variants::search(query.q)?;
+    let external_id = query.external_id.as_deref();
+    if let Some(error) = external_id.and_then(OwnFields::external_id_error) {
+        return Err(Problem::invalid_fields([error]).into());
+    }
     let scope = staff.scope();
     let filter = ProductFilter {
         search: search.as_deref(),
         state: query.state,
         owner: scope.seller().or(query.seller.as_ref()),
+        updated_since: time_parameter("updated_since", query.updated_since.as_deref())?,
+        external_id,
         before,
         needs_variants: false,
         // Whoever knows a test product can order it.
@@ -134,7 +151,10 @@ async fn list(
     let page = store::list(&pool, &filter, limit)
         .await
         .map_err(database_error)?;
-    Ok(private(StatusCode::OK, &page))
+    Ok(private(
+        StatusCode::OK,
+        &own_fields::listed(&pool, page).await?,
+    ))
 }
 
 /// One product, also if it is not on sale.
@@ -162,8 +182,8 @@ async fn create(
             return Err(invalid_field("owner", messages::unknown_seller()));
         }
     }
-    let product = parse_product(body, None)?;
-    created(pool.begin().await.map_err(database_error)?, product).await
+    let (product, own) = parse_with_own_fields(body, None)?;
+    created(pool.begin().await.map_err(database_error)?, product, &own).await
 }
 
 /// Changes a product with a JSON merge patch. `{"state": "published"}` publishes it, and
@@ -183,8 +203,8 @@ async fn change(
     check_prices(&staff, &patch)?;
     let id = product_id(&id)?;
     let mut sql = pool.begin().await.map_err(database_error)?;
-    let (version, current) = seen(&mut sql, &staff.scope(), id, &headers).await?;
-    Ok(patched(sql, id, version, current, patch).await?)
+    let saved = seen(&mut sql, &staff.scope(), id, &headers).await?;
+    Ok(patched(sql, saved, patch).await?)
 }
 
 /// Deletes a product. To keep its history, archive it instead.
@@ -199,8 +219,9 @@ async fn delete(
 ) -> axum::response::Result<Response> {
     let id = product_id(&id)?;
     let mut sql = pool.begin().await.map_err(database_error)?;
-    let (version, before) = seen(&mut sql, &staff.scope(), id, &headers).await?;
-    let before = content(before)?;
+    let saved = seen(&mut sql, &staff.scope(), id, &headers).await?;
+    let version = saved.revision.version;
+    let before = content(&saved)?;
     store::delete(&mut sql, id).await.map_err(database_error)?;
     store::publish(&mut sql, &[id.uuid()])
         .await
@@ -239,7 +260,7 @@ async fn add_picture(
         return Ok(answer(StatusCode::CREATED, saved));
     }
     let version = saved.revision.version;
-    let before = content(saved.record.clone())?;
+    let before = content(&saved)?;
     let mut product = saved.record.clone();
     if product.images.len() >= MAX_ITEMS {
         return Err(invalid_field("images", messages::too_many_images(250)));
@@ -265,4 +286,17 @@ async fn audit_log(
         .await
         .map_err(database_error)?;
     Ok(private(StatusCode::OK, &page))
+}
+
+/// Adds the fields of `T` to the schemas of a product in requests and in responses.
+fn document<T: PartialSchema>(api: &mut OpenApi) {
+    let (RefOr::T(Schema::Object(more)), Some(components)) = (T::schema(), &mut api.components)
+    else {
+        return;
+    };
+    for name in ["ProductFields", "AdminProduct"] {
+        if let Some(RefOr::T(Schema::Object(product))) = components.schemas.get_mut(name) {
+            product.properties.extend(more.properties.clone());
+        }
+    }
 }

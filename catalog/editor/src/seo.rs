@@ -7,15 +7,9 @@ use serde_json::{Map, Value};
 use storefront_service::parse_object;
 use storefront_types::FieldError;
 use texts::clean;
-use utoipa::{
-    PartialSchema, ToSchema,
-    openapi::{OpenApi, RefOr, Schema},
-};
+use utoipa::ToSchema;
 
 const NAMES: [&str; 2] = ["seo_title", "seo_description"];
-
-/// The schemas of a product in requests and in responses.
-const PRODUCT_SCHEMAS: [&str; 2] = ["ProductFields", "AdminProduct"];
 
 #[derive(Debug, Default, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
@@ -67,19 +61,6 @@ impl Seo {
             seo_title: line(self.seo_title),
             seo_description: line(self.seo_description),
             ..product
-        }
-    }
-}
-
-/// Adds the fields to the schemas of a product.
-pub(crate) fn document(api: &mut OpenApi) {
-    let (RefOr::T(Schema::Object(seo)), Some(components)) = (Seo::schema(), &mut api.components)
-    else {
-        return;
-    };
-    for name in PRODUCT_SCHEMAS {
-        if let Some(RefOr::T(Schema::Object(product))) = components.schemas.get_mut(name) {
-            product.properties.extend(seo.properties.clone());
         }
     }
 }

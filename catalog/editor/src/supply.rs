@@ -114,7 +114,8 @@ pub(crate) async fn change(
 ) -> axum::response::Result<Response> {
     let id = product_id(&id)?;
     let mut sql = pool.begin().await.map_err(database_error)?;
-    let (version, current) = seen(&mut sql, &staff.scope(), id, &headers).await?;
+    let saved = seen(&mut sql, &staff.scope(), id, &headers).await?;
+    let current = &saved.record;
     let mut variants = Map::new();
     for (typed, supply) in &body.variants {
         let sku = match &current.owner {
@@ -129,5 +130,5 @@ pub(crate) async fn change(
         let field = format!("variants.{typed}");
         variants.insert(sku, patch.map_err(|reason| invalid_field(&field, reason))?);
     }
-    Ok(patched(sql, id, version, current, json!({"variants": variants})).await?)
+    Ok(patched(sql, saved, json!({"variants": variants})).await?)
 }

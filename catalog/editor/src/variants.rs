@@ -146,6 +146,8 @@ pub(crate) async fn list_variants(
         state: query.state,
         owner: scope.seller().or(query.seller.as_ref()),
         before: after.map(|(rank, _)| rank.saturating_add(1)),
+        updated_since: None,
+        external_id: None,
         needs_variants: true,
         with_test_products: false,
         products: limit + 2,

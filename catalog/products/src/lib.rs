@@ -11,6 +11,7 @@ pub mod kinds;
 pub mod leadership;
 pub mod option_translations;
 pub mod output;
+pub mod own_fields;
 pub mod price_history;
 pub mod price_rules;
 pub mod record;

@@ -12,6 +12,7 @@ use catalog_api::ProductState;
 use sqlx::{Postgres, QueryBuilder};
 use storefront_service::database::Pool;
 use storefront_types::SellerId;
+use time::OffsetDateTime;
 
 use crate::record::whole_sku;
 
@@ -66,6 +67,8 @@ pub struct ProductFilter<'a> {
     pub search: Option<&'a str>,
     pub state: Option<ProductState>,
     pub owner: Option<&'a SellerId>,
+    pub updated_since: Option<OffsetDateTime>,
+    pub external_id: Option<&'a str>,
     /// Only products with a lower rank.
     pub before: Option<i64>,
     pub needs_variants: bool,
@@ -128,6 +131,13 @@ impl ProductFilter<'_> {
         }
         if let Some(owner) = self.owner {
             query.push(" and owner = ").push_bind(owner.as_str());
+        }
+        if let Some(since) = self.updated_since {
+            query.push(" and updated_at >= ").push_bind(since);
+        }
+        if let Some(external_id) = self.external_id {
+            query.push(" and id = (select product_id from product_own_fields where external_id = ");
+            query.push_bind(external_id).push(")");
         }
         match (self.search, strategy) {
             (None, _) => query.push(") product where true"),

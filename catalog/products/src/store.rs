@@ -13,11 +13,11 @@ use serde_json::json;
 use sqlx::{Connection, PgConnection, Row, postgres::PgRow, types::Json};
 use storefront_service::audit;
 use storefront_service::database::Pool;
-use storefront_types::{Page, ProductId, SellerId, Sku};
+use storefront_types::{OwnFields, Page, ProductId, SellerId, Sku};
 use uuid::Uuid;
 
 use crate::{
-    backorders, price_history,
+    backorders, own_fields, price_history,
     record::{ProductRecord, category_path},
     rules,
     staff_search::{HEAD_START, ProductFilter},
@@ -57,6 +57,7 @@ pub async fn profile(sql: &mut PgConnection) -> Result<ShopProfile, sqlx::Error>
 pub struct Saved {
     pub revision: Revision,
     pub record: ProductRecord,
+    pub own_fields: OwnFields,
 }
 
 /// A product with the things that it lacks, because another product has them.
@@ -477,6 +478,7 @@ pub async fn read(sql: &mut PgConnection, id: ProductId) -> Result<Option<Saved>
     Ok(Some(Saved {
         revision: revision(&row)?,
         record,
+        own_fields: own_fields::read(sql, id).await?,
     }))
 }
 

@@ -17,6 +17,7 @@ mod migrations;
 mod nightly;
 mod on_sale;
 mod openapi;
+mod own_fields;
 mod query_errors;
 mod recommendations;
 mod redirects;
