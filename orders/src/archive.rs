@@ -65,17 +65,19 @@ const LINES: &str = "
         'payment', (select to_jsonb(t) - 'order_id' from payment t where order_id = o.id),
         'documents', (select jsonb_agg(one - 'order_id') from (select to_jsonb(t) as one from document t where order_id = o.id union all
                                                                select to_jsonb(t) from seller_document t where order_id = o.id) issued),
+        'own_fields', (select jsonb_build_object('external_id', external_id, 'metadata', metadata) from order_own_fields where order_id = o.id),
         'notes', (select jsonb_agg(to_jsonb(t) - 'order_id') from order_note t where order_id = o.id)))::text
     from shop_order o where id = any($1) order by id";
 
 /// Documents stay, because their numbers must have no gaps.
-const TABLES: [&str; 10] = [
+const TABLES: [&str; 11] = [
     "awaited_payment",
     "order_origin",
     "order_transition",
     "order_effect",
     "payment",
     "order_note",
+    "order_own_fields",
     "order_browser",
     "postcode_guess",
     "link_guess",
@@ -87,6 +89,11 @@ const DELETE: &str = "
         item as (delete from order_item where order_id = any($1) returning sku, quantity)
     insert into archived_units (sku, units) select sku, sum(quantity)::bigint from item group by sku order by sku
     on conflict (sku) do update set units = archived_units.units + excluded.units";
+
+/// Deletes old times of change whose orders are archived. Newer ones follow in a later run.
+const LATE_WRITES: &str = "
+    delete from late_write where ctid = any(array(
+        select ctid from late_write where at < $1 and (select true from shop_order where id = order_id limit 1) is null limit $2))";
 
 /// Looks at the next changes of stock, and deletes those that another old one of the same SKU
 /// follows. `line` is null for the others. The newest change of a SKU stays, because `orders serve`
@@ -244,6 +251,14 @@ pub async fn archive(args: ArchiveArgs) -> anyhow::Result<ExitCode> {
     if archived > 0 {
         println!("{archived} orders are now in {}", orders.path.display());
     }
+    while sqlx::query(LATE_WRITES)
+        .bind(before)
+        .bind(BATCH_SIZE)
+        .execute(&mut sql)
+        .await?
+        .rows_affected()
+        > 0
+    {}
     archive_movements(&mut sql, before, movements).await?;
     let left: i64 = sqlx::query_scalar("select count(*) from shop_order where id < first_id($1)")
         .bind(before)

@@ -75,6 +75,7 @@ timeline-return-requested = <b>{ $who }</b> hat eine Retoure für { $goods } ang
 timeline-return-declined = <b>{ $who }</b> hat die Retoure abgelehnt.
 timeline-tagged = <b>{ $who }</b> hat die Tags { $tags } gesetzt.
 timeline-untagged = <b>{ $who }</b> hat die Tags entfernt.
+timeline-own-fields = <b>{ $who }</b> hat die externe ID oder die Metadaten geändert.
 timeline-corrected = <b>{ $who }</b> hat die Kontaktdaten oder die Adresse korrigiert.
 
 ## Several pages

@@ -21,6 +21,7 @@ event-return-requested = Retoure angemeldet
 event-return-declined = Retoure abgelehnt
 event-order-returned = Ware zurückgenommen
 event-order-refunded = Erstattung
+event-order-updated = Bestellung bearbeitet
 event-test = Test
 
 ## The log of changes

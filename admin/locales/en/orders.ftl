@@ -75,6 +75,7 @@ timeline-return-requested = <b>{ $who }</b> requested a return of { $goods }.
 timeline-return-declined = <b>{ $who }</b> declined the return.
 timeline-tagged = <b>{ $who }</b> set the tags { $tags }.
 timeline-untagged = <b>{ $who }</b> removed the tags.
+timeline-own-fields = <b>{ $who }</b> changed the external ID or the metadata.
 timeline-corrected = <b>{ $who }</b> corrected the contact or the address.
 
 ## Several pages

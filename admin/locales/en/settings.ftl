@@ -21,6 +21,7 @@ event-return-requested = Return requested
 event-return-declined = Return declined
 event-order-returned = Items returned
 event-order-refunded = Refund
+event-order-updated = Order edited
 event-test = Test
 
 ## The log of changes

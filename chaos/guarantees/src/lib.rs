@@ -5,6 +5,7 @@
 
 pub mod cart;
 pub mod confirmed;
+pub mod feed;
 pub mod limits;
 pub mod money;
 pub mod one_order;

@@ -6,9 +6,10 @@ use texts::{
 };
 
 /// `orders` sends these (docs/develop/events.md), and the dashboard the last one.
-const EVENTS: [&str; 14] = [
+const EVENTS: [&str; 15] = [
     "orders.order-placed.v1",
     "orders.order-paid.v1",
+    "orders.order-updated.v1",
     "orders.order-allocated.v1",
     "orders.order-ready.v1",
     "orders.order-shipped.v1",

@@ -16,6 +16,7 @@ mod return_location;
 mod routes;
 mod shopper;
 mod staff;
+mod staff_view;
 mod sub_orders;
 mod transition;
 mod view;

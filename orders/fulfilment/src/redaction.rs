@@ -9,11 +9,13 @@ use storefront_service::{ProblemResponse, Staff, missing_permission, private};
 use storefront_token::{Permission, Viewer};
 
 /// Fields of an order that only colleagues with the permission `sales` see.
-const AMOUNTS: [&str; 15] = [
+const AMOUNTS: [&str; 17] = [
     "balance",
     "total",
     "tax",
     "shipping",
+    "shipping_amount",
+    "shipping_tax",
     "discounts",
     "gift_cards",
     "unit_price",
@@ -80,7 +82,9 @@ fn hide(body: &mut Value, names: &[&str]) {
     match body {
         Value::Object(fields) => {
             fields.retain(|name, _| !names.contains(&name.as_str()));
-            fields.values_mut().for_each(|value| hide(value, names));
+            // An integration chooses the keys of `metadata`.
+            let own = fields.iter_mut().filter(|(name, _)| *name != "metadata");
+            own.for_each(|(_, value)| hide(value, names));
         }
         Value::Array(items) => items.iter_mut().for_each(|item| hide(item, names)),
         _ => {}

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{documents, internal, shopper, staff, sub_orders};
+use crate::{documents, internal, shopper, staff, staff_view, sub_orders};
 use axum::{
     Router,
     routing::{get, post},
@@ -25,8 +25,9 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(shopper::tracking::find))
         .routes(routes!(shopper::tracking::track))
         .routes(routes!(documents::invoice));
-    let staff = OpenApiRouter::new()
+    let mut staff = OpenApiRouter::new()
         .routes(routes!(staff::list::list, staff::phone_orders::create))
+        .routes(routes!(staff::events::feed))
         .routes(routes!(staff::bulk::change))
         .routes(routes!(staff::bulk::list, staff::bulk::begin))
         .routes(routes!(staff::bulk::show))
@@ -63,6 +64,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(staff::order::decline_return))
         .routes(routes!(staff::unpaid::list))
         .routes(routes!(staff::quotes::quote));
+    staff_view::describe(staff.get_openapi_mut());
     let internal = Router::new()
         .route(paths::INTERNAL_ORDER, get(internal::notifications::order))
         .route(paths::ORDERS_TO_TELL, post(internal::notifications::orders))

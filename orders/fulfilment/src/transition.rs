@@ -9,7 +9,7 @@ use orders_records::{
 };
 use serde_json::json;
 use storefront_service::{ProblemResponse, invalid, invalid_field};
-use storefront_types::{CallContext, Message, OrderId, Problem, ProblemType};
+use storefront_types::{CallContext, Message, OrderId, OwnFields, Problem, ProblemType};
 
 use crate::app::App;
 
@@ -210,6 +210,7 @@ fn problem(refused: &Refused) -> Problem {
         }
         Refused::CardIsUsed { sku } => conflict(messages::gift_card_spent(sku)),
         Refused::TooManyTags => invalid_field("tags", messages::too_many_tags(20)).0,
+        Refused::ExternalIdTaken => OwnFields::taken(),
         Refused::OtherPhone => {
             let reason = "use the phone number of the order, or an e-mail address";
             invalid("contact.phone_number", reason).0

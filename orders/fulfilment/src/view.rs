@@ -10,10 +10,7 @@ use storefront_token::Viewer;
 use storefront_types::{OrderId, SellerId};
 use time::OffsetDateTime;
 
-use crate::{
-    app::App,
-    redaction::{for_staff, may_see_secrets},
-};
+use crate::{app::App, redaction::may_see_secrets, staff_view};
 
 impl App {
     /// The order as the shop shows it, with the right to withdraw and earlier withdrawals.
@@ -113,7 +110,7 @@ impl App {
         let order = self.annotated(id).await?;
         let detail = self.detail_of(&order).await;
         let Some(seller) = calling_seller() else {
-            return Ok(for_staff(&detail));
+            return Ok(staff_view::respond(&order.aggregate, &detail));
         };
         let mut sub_order = order
             .aggregate
@@ -130,7 +127,7 @@ impl App {
             right.until = right.parts.first().map(|own| own.until);
             (!right.lines.is_empty()).then_some(right)
         });
-        Ok(for_staff(&sub_order))
+        Ok(staff_view::respond(&order.aggregate, &sub_order))
     }
 
     pub async fn detail(&self, id: &str) -> Result<OrderDetail, ProblemResponse> {

@@ -31,10 +31,10 @@ pub(crate) async fn levels(sql: &mut PgConnection, sink: &str) -> Result<Levels,
 }
 
 /// Drops the oldest rows above `max`, and adds them to the `missed` count of each sink that has not
-/// received them. Returns the number of dropped rows.
+/// received them. Cursors of the feed before them expire. Returns the number of dropped rows.
 pub(crate) async fn drop_excess(sql: &mut PgConnection, max: i64) -> Result<u64, sqlx::Error> {
-    let dropped = sqlx::query_scalar!(
-        r#"with dropped as (
+    let dropped = sqlx::query_scalar::<_, i64>(
+        "with dropped as (
                delete from outbox where id in (
                    select id from outbox where id <= (select id from outbox order by id desc limit 1) - $1 order by id limit $2)
                returning transaction_id, id
@@ -43,10 +43,14 @@ pub(crate) async fn drop_excess(sql: &mut PgConnection, max: i64) -> Result<u64,
                from (select name, count(*) as rows from dropped join outbox_sink as behind
                          on (dropped.transaction_id, dropped.id) > (behind.transaction_id, behind.row_id) group by name) as untold
                where untold.name = sink.name
+           ), forgotten as (
+               insert into outbox_forgotten (transaction_id, row_id)
+               select transaction_id, id from dropped order by transaction_id desc, id desc limit 1
+               on conflict (is_only) do update set transaction_id = excluded.transaction_id, row_id = excluded.row_id
+               where (excluded.transaction_id, excluded.row_id) > (outbox_forgotten.transaction_id, outbox_forgotten.row_id)
            )
-           select count(*) as "dropped!" from dropped"#,
-        max,
-        DROP_LIMIT,
+           select count(*) from dropped",
     );
+    let dropped = dropped.persistent(false).bind(max).bind(DROP_LIMIT);
     Ok(u64::try_from(dropped.fetch_one(sql).await?).unwrap_or_default())
 }

@@ -1,8 +1,8 @@
-//! Keeps delivered events for seven days, for readers that fell behind their Redis.
+//! Keeps delivered events for seven days, for the feed and for readers that fell behind their Redis.
 //!
 //! They have a table of their own, so that the table in which checkouts write stays small.
 
-use sqlx::{PgConnection, Row, postgres::PgRow};
+use sqlx::PgConnection;
 use storefront_service::events::{MissedEvents, MissedRequest, Place};
 
 use crate::{
@@ -59,12 +59,21 @@ pub(crate) async fn forget(sql: &mut PgConnection, max: i64) -> Result<(), sqlx:
          due as (
              select transaction_id, id from oldest, bound where created_at < before or id <= last_id
              order by transaction_id desc, id desc limit 1),
+         of_drills as (
+             delete from test_event where ctid = any(array(
+                 select place from bound, (
+                     select ctid as place, created_at from test_event order by transaction_id, id
+                     limit coalesce((select case when created_at < before then $3 else 0 end
+                                     from test_event, bound order by transaction_id, id limit 1), 0)) first
+                 where created_at < before))),
          forgotten as (
              -- For a range with an unknown end, PostgreSQL would read the whole table.
              delete from outbox_delivered where ctid = any(array(
                  select place from oldest where (transaction_id, id) <= (select transaction_id, id from due))))
          insert into outbox_forgotten (transaction_id, row_id) select transaction_id, id from due
-         on conflict (is_only) do update set transaction_id = excluded.transaction_id, row_id = excluded.row_id",
+         on conflict (is_only) do update set transaction_id = excluded.transaction_id, row_id = excluded.row_id
+         -- A full outbox may have dropped later events.
+         where (excluded.transaction_id, excluded.row_id) > (outbox_forgotten.transaction_id, outbox_forgotten.row_id)",
     );
     let forget = forget.persistent(false).bind(KEEP_DAYS);
     forget.bind(max).bind(MOVE_LIMIT).execute(sql).await?;
@@ -80,6 +89,7 @@ pub(crate) async fn adopt_new_server(sql: &mut PgConnection) -> Result<(), sqlx:
         let update = sqlx::query(update).bind(BEFORE_RESTORE);
         update.execute(&mut *sql).await?;
     }
+    sqlx::query("delete from test_event").execute(sql).await?;
     Ok(())
 }
 
@@ -142,7 +152,7 @@ async fn between(
     after: Place,
     until: Place,
 ) -> Result<Vec<PendingEvent>, sqlx::Error> {
-    let rows = sqlx::query(
+    let rows = sqlx::query_as(
         "select id as row_id, transaction_id, topic, key, sequence, payload::text as payload, created_at
          from (select transaction_id, id, topic, key, sequence, payload, created_at from outbox_delivered
                union all
@@ -158,17 +168,6 @@ async fn between(
         .bind(until.row_id)
         .bind(sink)
         .bind(PAGE)
-        .try_map(|row: PgRow| {
-            Ok(PendingEvent {
-                row_id: row.try_get("row_id")?,
-                transaction_id: row.try_get("transaction_id")?,
-                topic: row.try_get("topic")?,
-                key: row.try_get("key")?,
-                sequence: row.try_get("sequence")?,
-                payload: row.try_get("payload")?,
-                created_at: row.try_get("created_at")?,
-            })
-        })
         .fetch_all(sql)
         .await
 }

@@ -7,7 +7,7 @@ use serde_json::value::RawValue;
 use storefront_service::events::Place;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use crate::event::KINDS;
+use crate::event::EVENT_TYPES;
 
 /// The `source` of all events.
 const SOURCE: &str = "/storefront/orders";
@@ -19,8 +19,11 @@ const SCHEMAS: &str = "https://storefront.example/schemas/";
 /// by default.
 pub(crate) const MAX_EVENT_BYTES: usize = 256 * 1024;
 
+/// Begins the reason for which every release parks an event of a later one.
+pub(crate) const UNKNOWN_TYPE: &str = "unknown event type";
+
 /// An event that waits in the outbox.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, sqlx::FromRow)]
 pub(crate) struct PendingEvent {
     pub(crate) row_id: i64,
     pub(crate) transaction_id: i64,
@@ -65,12 +68,9 @@ struct Envelope<'a> {
     data: &'a RawValue,
 }
 
-/// Encodes an event. The result is always the same, so consumers can detect duplicates. An error
-/// says why no sink can accept the event.
-pub(crate) fn message(row: &PendingEvent) -> Result<Message, String> {
-    if !KINDS.contains(&row.topic.as_str()) {
-        return Err(format!("unknown event type {:?}", row.topic));
-    }
+/// Encodes an event of any type and size. The result is always the same, so consumers can detect
+/// duplicates.
+pub(crate) fn envelope(row: &PendingEvent) -> Result<String, String> {
     let data: &RawValue = serde_json::from_str(&row.payload)
         .map_err(|error| format!("the event's data is not valid JSON: {error}"))?;
     let envelope = Envelope {
@@ -91,7 +91,15 @@ pub(crate) fn message(row: &PendingEvent) -> Result<Message, String> {
         sequence: format!("{:010}", row.sequence),
         data,
     };
-    let text = serde_json::to_string(&envelope).map_err(|error| error.to_string())?;
+    serde_json::to_string(&envelope).map_err(|error| error.to_string())
+}
+
+/// Encodes an event for the sinks. An error says why no sink can accept it.
+pub(crate) fn message(row: &PendingEvent) -> Result<Message, String> {
+    if !EVENT_TYPES.contains(&row.topic.as_str()) {
+        return Err(format!("{UNKNOWN_TYPE} {:?}", row.topic));
+    }
+    let text = envelope(row)?;
     match text.len() {
         0..=MAX_EVENT_BYTES => Ok(Message {
             key: row.key.clone(),

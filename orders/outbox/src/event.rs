@@ -200,6 +200,28 @@ pub struct ReturnDeclined {
     pub number: u32,
 }
 
+/// A part of an order that changes without an event of its own.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum ChangedField {
+    DeliveryAddress,
+    Contact,
+    Tags,
+    Balance,
+    Metadata,
+    ExternalId,
+}
+
+/// The order changed in a way that has no other event. It has no values, so read the order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct OrderUpdated {
+    pub order_id: OrderId,
+    /// `delivery_address`, `contact`, `tags`, `balance`, `metadata` or `external_id`. Later versions
+    /// can add names.
+    #[schema(value_type = Vec<String>)]
+    pub changed: Vec<ChangedField>,
+}
+
 /// Declares the events with their CloudEvents `type`, which ends with the version of the schema.
 macro_rules! events {
     ($($name:ident($data:ident): $kind:literal,)+) => {
@@ -219,7 +241,7 @@ macro_rules! events {
         }
 
         /// The `type` of each event. `orders/schemas/` has a JSON Schema with the same name.
-        pub(crate) const KINDS: &[&str] = &[$($kind),+];
+        pub const EVENT_TYPES: &[&str] = &[$($kind),+];
 
         /// Returns the `type` of each event with the JSON Schema (2020-12) of its data. The schemas
         /// allow unknown fields, because later versions may add some.
@@ -243,7 +265,8 @@ events! {
     ReturnDeclined(ReturnDeclined): "orders.return-declined.v1",
     Ready(OrderReady): "orders.order-ready.v1",
     Tracked(ParcelTracked): "orders.parcel-tracked.v1",
+    Updated(OrderUpdated): "orders.order-updated.v1",
 }
 
 /// The `type` of [`OrderPlaced`].
-pub const ORDER_PLACED: &str = KINDS[0];
+pub const ORDER_PLACED: &str = EVENT_TYPES[0];

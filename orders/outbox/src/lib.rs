@@ -1,7 +1,7 @@
 //! The transactional outbox: publishes events about orders to other systems.
 //!
 //! The transaction that changes an order also inserts its event. Afterwards a background task, the
-//! relay, sends the event to Redis Streams and Kafka.
+//! relay, sends the event to Redis Streams and Kafka. Integrations can also read the feed.
 //!
 //! A transaction locks the order before its first write (`order::life_store`). PostgreSQL assigns
 //! transaction ids at the first write, so the ids sort the events of an order by the time of the
@@ -12,6 +12,7 @@ mod capacity;
 mod delivered;
 mod envelope;
 mod event;
+mod feed;
 mod jobs;
 mod oldest_transaction;
 mod relay;
@@ -24,10 +25,12 @@ pub use args::{EventArgs, KafkaSecurityArgs, OutboxArgs};
 pub use delivered::missed_events;
 pub use event::event_schemas;
 pub use event::{
-    Line, ORDER_PLACED, OrderAllocated, OrderCancelled, OrderDelivered, OrderEvent, OrderPaid,
-    OrderPartlyCancelled, OrderPlaced, OrderReady, OrderRefunded, OrderReturned, OrderShipped,
-    ParcelTracked, ReturnDeclined, ReturnRequested, ReturnedUnits, Units, UnitsAt,
+    ChangedField, EVENT_TYPES, Line, ORDER_PLACED, OrderAllocated, OrderCancelled, OrderDelivered,
+    OrderEvent, OrderPaid, OrderPartlyCancelled, OrderPlaced, OrderReady, OrderRefunded,
+    OrderReturned, OrderShipped, OrderUpdated, ParcelTracked, ReturnDeclined, ReturnRequested,
+    ReturnedUnits, Units, UnitsAt,
 };
+pub use feed::{FeedCursor, FeedPage, FeedRefusal, FeedRequest, FeedStart, read_feed};
 pub use jobs::start_jobs;
 pub(crate) use relay::Relay;
 pub(crate) use sink::{RedisStream, Sink};

@@ -126,7 +126,8 @@ impl Relay {
     /// Sends events over one PostgreSQL connection, until an error ends it.
     async fn session(&mut self, job: &Job) -> Result<std::convert::Infallible, RelayError> {
         let options: PgConnectOptions = self.url.parse()?;
-        let options = options.application_name(&format!("orders outbox {}", self.name));
+        // The trigger `withhold_update` takes `orders outbox` for the relay of an old release.
+        let options = options.application_name(&format!("orders relay {}", self.name));
         let mut sql = bounded(PgConnection::connect_with(&options)).await?;
         bounded(lasting_session().begin(&mut sql)).await?;
         while !bounded(rows::lock(&mut sql, &self.name)).await? {
@@ -143,6 +144,7 @@ impl Relay {
             );
         }
         let mut cursor = bounded(rows::cursor(&mut sql, &self.name, &self.all_names)).await?;
+        bounded(rows::replay_known_types(&mut sql, &self.name)).await?;
         let mut wakeup = Wakeup::on_row(rows::HAS_WORK, IDLE);
         let mut clean_up_at = Instant::now();
         loop {

@@ -6,7 +6,11 @@
 use sqlx::{Connection, PgConnection};
 use storefront_service::events::Place;
 
-use crate::{delivered, envelope::PendingEvent};
+use crate::{
+    delivered,
+    envelope::{PendingEvent, UNKNOWN_TYPE},
+    event::EVENT_TYPES,
+};
 
 /// Returns a row if any sink lacks an event, or has one to replay.
 pub(crate) const HAS_WORK: &str = "
@@ -168,6 +172,19 @@ pub(crate) async fn park(
     .await?;
     advance(&mut transaction, sink, row.place()).await?;
     transaction.commit().await
+}
+
+/// Replays the orders that an older relay has parked because it did not know a type.
+pub(crate) async fn replay_known_types(
+    sql: &mut PgConnection,
+    sink: &str,
+) -> Result<(), sqlx::Error> {
+    let replay = sqlx::query(
+        "update outbox_parked set is_replayed = true
+         where sink = $1 and key in (select key from outbox_parked where sink = $1 and topic = any($2) and starts_with(reason, $3))",
+    );
+    let replay = replay.bind(sink).bind(EVENT_TYPES).bind(UNKNOWN_TYPE);
+    replay.execute(sql).await.map(drop)
 }
 
 /// Returns the parked rows that an operator wants to send again, in order.

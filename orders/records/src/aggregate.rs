@@ -16,7 +16,7 @@ use orders_outbox::Units;
 use orders_pricing::{Priced, QuoteLine};
 use serde::Deserialize;
 use sqlx::{AssertSqlSafe, PgConnection, Row, postgres::PgRow, types::Json};
-use storefront_types::{Money, OrderId, Quantity, SellerId, ShopperId, Sku};
+use storefront_types::{Money, OrderId, OwnFields, Quantity, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
 use self::balance::PaymentRow;
@@ -45,6 +45,8 @@ pub struct OrderAggregate {
     pub titles: Vec<String>,
     /// In the order of the refunds.
     pub credits: Vec<Credit>,
+    pub own_fields: OwnFields,
+    recorded_at: OffsetDateTime,
     no_shipping: BTreeSet<Sku>,
     history: Vec<HistoryEntry>,
     effects: Vec<EffectRow>,
@@ -118,7 +120,8 @@ pub(crate) async fn lock(sql: &mut PgConnection, id: OrderId) -> Result<(), sqlx
 
 /// The row of the order `asked.id`, as a lateral subquery. The limit keeps it a lookup by key.
 pub(crate) const ASKED_ORDER: &str = "
-    select id, shopper_id, price, delivery_address, contact, contact_version, placed_at,
+    select id, shopper_id, price, delivery_address, contact, contact_version, placed_at, recorded_at,
+        (select jsonb_build_object('external_id', external_id, 'metadata', metadata) from order_own_fields where order_id = asked.id) as own_fields,
         coalesce(price -> 'no_shipping', '[]') as no_shipping,
         array(select title from order_item where order_id = asked.id and position > 0 order by position) as titles,
         array(select to_jsonb(done) from
@@ -163,6 +166,7 @@ impl OrderAggregate {
         let history: Vec<Json<TransitionRow>> = order.try_get("history")?;
         let effects: Vec<Json<EffectRow>> = order.try_get("effects")?;
         let payment: Option<Json<PaymentRow>> = order.try_get("payment")?;
+        let own_fields: Option<Json<OwnFields>> = order.try_get("own_fields")?;
         let mut aggregate = Self {
             id: OrderId::new(order.try_get("id")?),
             shopper: ShopperId::new(order.try_get("shopper_id")?),
@@ -174,6 +178,8 @@ impl OrderAggregate {
             contact: contact.map(|contact| contact.0),
             contact_version: ContactVersion(order.try_get("contact_version")?),
             titles: order.try_get("titles")?,
+            own_fields: own_fields.map(|fields| fields.0).unwrap_or_default(),
+            recorded_at: order.try_get("recorded_at")?,
             credits: Vec::new(),
             history: Vec::new(),
             effects: effects.into_iter().map(|effect| effect.0).collect(),
@@ -191,6 +197,12 @@ impl OrderAggregate {
 
     pub(crate) fn has_issued_cards(&self) -> bool {
         self.state.lines.iter().any(has_issued_cards)
+    }
+
+    /// When the order was recorded or got its last version.
+    pub fn updated_at(&self) -> OffsetDateTime {
+        let changes = self.history.iter().skip(1).map(|entry| entry.at);
+        changes.fold(self.recorded_at, Ord::max)
     }
 
     pub(crate) fn has_open_effects(&self) -> bool {
@@ -232,6 +244,8 @@ impl OrderAggregate {
             contact: order.contact.clone(),
             contact_version: ContactVersion::default(),
             titles: order.titles.clone(),
+            own_fields: OwnFields::default(),
+            recorded_at: order.placed_at(),
             credits: Vec::new(),
             history: Vec::new(),
             effects: Vec::new(),

@@ -7,6 +7,7 @@ use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, LocationId, Money, SellerId, Sku};
 use utoipa::ToSchema;
+use storefront_types::{Currency, LocationId, Money, OwnFields, SellerId, Sku};
 use uuid::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -111,6 +112,10 @@ pub enum Command {
     Correct {
         contact: Option<Contact>,
         address: Address,
+    },
+    /// Replaces what an integration has stored with the order.
+    SetOwnFields {
+        fields: OwnFields,
     },
     /// A command that may see and change only the sub-order of one seller.
     ForSeller {
@@ -266,6 +271,7 @@ impl Command {
             Self::DeclineReturn { .. } => "decline-return",
             Self::Tag { .. } => "tag",
             Self::Correct { .. } => "correct",
+            Self::SetOwnFields { .. } => "set-own-fields",
         }
     }
 }
@@ -529,6 +535,8 @@ pub enum Refused {
     PaymentLost,
     TooOften,
     TooManyTags,
+    /// Another order has the `external_id`.
+    ExternalIdTaken,
     /// The confirmation of a withdrawal would go to a phone that the order does not know.
     OtherPhone,
     /// Enough strangers got a confirmation of a withdrawal.

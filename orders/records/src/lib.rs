@@ -22,6 +22,7 @@ mod lists;
 mod note;
 pub mod origins;
 mod output;
+mod own_fields;
 mod payment;
 mod personal_data;
 pub mod places;
@@ -61,6 +62,7 @@ pub(crate) use lists::search::is_same_number;
 pub(crate) use lists::search_index::index_new_words;
 pub use lists::unpaid::DebtKind;
 pub use output::Output;
+pub use own_fields::FieldsClaim;
 pub use payment::{
     captures::Due,
     settlement::{Settlement, Taken},

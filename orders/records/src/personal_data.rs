@@ -76,6 +76,8 @@ impl OrderStore {
                                               order by order_id, version) from order_transition where order_id = any(ids.list)),
                  'notes', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'at', at, 'text', text) order by order_id, number)
                            from order_note where order_id = any(ids.list)),
+                 'own_fields', (select jsonb_agg(jsonb_build_object('order_id', order_id, 'external_id', external_id, 'metadata', metadata) order by order_id)
+                                from order_own_fields where order_id = any(ids.list)),
                  'payments', (select jsonb_agg(to_jsonb(payment)) from payment where order_id = any(ids.list)),
                  'documents', (select jsonb_agg(one) from (select to_jsonb(document) as one from document where order_id = any(ids.list) union all
                                                            select to_jsonb(seller_document) from seller_document where order_id = any(ids.list)) issued),
@@ -91,8 +93,8 @@ impl OrderStore {
         within(read.fetch_one(&self.sql)).await
     }
 
-    /// Deletes the contacts of a person's closed orders, what people wrote about them, and the billing
-    /// details of those without an invoice. Returns whether there are open ones.
+    /// Deletes the contacts of a person's closed orders, what people and integrations wrote about them,
+    /// and the billing details of those without an invoice. Returns whether there are open ones.
     ///
     /// Opened downloads stay, because they prove that the right to withdraw has ended. Sold licence
     /// keys stay, so that nobody else gets them.
@@ -127,6 +129,7 @@ impl OrderStore {
                                 and created_at <= coalesce($3::timestamptz, 'infinity')),
                   browsers as (delete from order_browser where order_id = any($4)),
                   notes as (delete from order_note where order_id = any($5)),
+                  metadata as (update order_own_fields set metadata = '{}' where order_id = any($5)),
                   history as (update order_transition set withdrawal = withdrawal - 'contact', reason = null
                               where order_id = any($5) and (withdrawal ? 'contact' or reason is not null)),
                   links as (delete from guest_link where account_id = $1 and not $6)

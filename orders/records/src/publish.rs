@@ -4,30 +4,68 @@
 
 use orders_api::OrderStatus;
 use orders_outbox::{
-    OrderAllocated, OrderCancelled, OrderDelivered, OrderEvent, OrderPaid, OrderPartlyCancelled,
-    OrderReady, OrderRefunded, OrderReturned, OrderShipped, ParcelTracked, ReturnDeclined,
-    ReturnRequested, Units,
+    ChangedField, OrderAllocated, OrderCancelled, OrderDelivered, OrderEvent, OrderPaid,
+    OrderPartlyCancelled, OrderReady, OrderRefunded, OrderReturned, OrderShipped, OrderUpdated,
+    ParcelTracked, ReturnDeclined, ReturnRequested, Units,
 };
-use storefront_types::{Money, OrderId};
+use storefront_types::Money;
 
-use crate::{command::Change, state::OrderState};
+use crate::{
+    aggregate::OrderAggregate,
+    command::{Change, Command},
+    state::OrderState,
+};
 
-/// Returns the event for a change. `state` is the state of the order after the change. Tags,
-/// corrections and partial payments have none. `withdrawal` is the number of the one that the change completes.
+/// Names what a command changes in the order, beside its state.
+pub(crate) fn changed_fields(order: &OrderAggregate, command: &Command) -> Vec<ChangedField> {
+    let compared = match command {
+        Command::Correct { contact, address } => [
+            (ChangedField::DeliveryAddress, *address != order.address),
+            (ChangedField::Contact, *contact != order.contact),
+        ],
+        Command::SetOwnFields { fields } => [
+            (
+                ChangedField::Metadata,
+                fields.metadata != order.own_fields.metadata,
+            ),
+            (
+                ChangedField::ExternalId,
+                fields.external_id != order.own_fields.external_id,
+            ),
+        ],
+        _ => return Vec::new(),
+    };
+    let changed = compared.into_iter().filter(|(_, differs)| *differs);
+    changed.map(|(field, _)| field).collect()
+}
+
+/// Returns the event for a change of `order`. `state` is its state after the change. `withdrawal` is the
+/// number of the one that the change completes.
 pub(crate) fn event_of(
-    id: OrderId,
-    total: Money,
+    order: &OrderAggregate,
+    command: &Command,
     (state, change): (&OrderState, &Change),
     reason: Option<&str>,
     withdrawal: Option<u32>,
-) -> Option<OrderEvent> {
+) -> OrderEvent {
+    let id = order.id;
+    let total = order.priced.total();
+    let updated = |changed| {
+        OrderEvent::Updated(OrderUpdated {
+            order_id: id,
+            changed,
+        })
+    };
     let money = |amount: i64| Money::new(amount, total.currency());
     let reason = || reason.map(str::to_owned);
-    Some(match change {
-        Change::Tagged { .. }
-        | Change::Corrected
-        | Change::Received { .. }
-        | Change::PaidBack { .. } => return None,
+    match change {
+        Change::Tagged { tags } if *tags != order.state.tags => updated(vec![ChangedField::Tags]),
+        Change::Tagged { .. } | Change::Corrected => updated(changed_fields(order, command)),
+        Change::Received { .. } | Change::PaidBack { .. } => updated(vec![ChangedField::Balance]),
+        // The shop accepts less than the price. No money goes back, so nobody is told of a refund.
+        Change::Refunded { .. } if matches!(command, Command::Receive { .. }) => {
+            updated(vec![ChangedField::Balance])
+        }
         Change::Ready => OrderEvent::Ready(OrderReady { order_id: id }),
         Change::Paid { reference, .. } => OrderEvent::Paid(OrderPaid {
             order_id: id,
@@ -120,5 +158,5 @@ pub(crate) fn event_of(
             order_id: id,
             number: *number,
         }),
-    })
+    }
 }

@@ -44,6 +44,10 @@ use crate::{
 /// alone. More would come from a defective program.
 pub(crate) const MAX_TRANSITIONS: i32 = 500;
 
+/// Own fields change only up to this version. So an integration that answers its own events leaves
+/// enough changes to ship and refund the order.
+const LAST_VERSION_FOR_OWN_FIELDS: i32 = 300;
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LineState {
     pub sku: Sku,
@@ -451,6 +455,13 @@ impl OrderState {
                 None => return Ok(None),
             },
             Command::Correct { .. } => Change::Corrected,
+            Command::SetOwnFields { .. } if self.version >= LAST_VERSION_FOR_OWN_FIELDS => {
+                return Err(Refused::TooOften);
+            }
+            // Releases cannot read a new kind of change, and this one means nothing else to them.
+            Command::SetOwnFields { .. } => Change::Tagged {
+                tags: self.tags.clone(),
+            },
         };
         self.check_used_cards(&change)?;
         if self.version >= MAX_TRANSITIONS {

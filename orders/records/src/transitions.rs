@@ -35,6 +35,7 @@ use crate::{
     effect::Effect,
     gift_card_refunds::{Claim, book_refund},
     gift_cards::Balances,
+    own_fields,
     places::{self, Allocation},
     provision,
     state::may_confirm_to,
@@ -507,6 +508,11 @@ async fn decide(
             {
                 return Ok(Err(TransitionError::MoveExpired));
             }
+            if let Command::SetOwnFields { fields } = &request.command
+                && !Box::pin(own_fields::save(sql, request.order, fields)).await?
+            {
+                return Ok(Err(TransitionError::Refused(Refused::ExternalIdTaken)));
+            }
             let fingerprint = fingerprint(request);
             if let Some(location) = request.command.location()
                 && let Some(allocation) = aggregate.state.with_first(location)
@@ -821,7 +827,10 @@ async fn record(
 ) -> Result<(), sqlx::Error> {
     let id = request.order.uuid();
     let write = Write::new(request, aggregate, change, fingerprint, withdrawal)?;
-    let is_correction = matches!(request.command, Command::Correct { .. });
+    let is_correction = matches!(
+        request.command,
+        Command::Correct { .. } | Command::SetOwnFields { .. }
+    );
     let stays_plain = aggregate.is_plain() && !write.has_effects() && !is_correction;
     let row = write.execute(sql).await?;
     if let Command::Correct { contact, address } = &request.command {

@@ -123,7 +123,7 @@ async fn a_transaction_that_commits_late_is_not_skipped() {
     // the relay has read the outbox again.
     let last_read =
         "select max(query_start)::text from pg_stat_activity where datname = current_database()
-                  and application_name = 'orders outbox redis:eu' and query like '%from outbox%'";
+                  and application_name = 'orders relay redis:eu' and query like '%from outbox%'";
     let mut reads = BTreeSet::new();
     until("the relay to read the outbox three times", async || {
         let read: Option<String> = sqlx::query_scalar(last_read)

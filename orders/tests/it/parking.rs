@@ -84,7 +84,7 @@ async fn a_refused_event_is_parked_with_the_later_ones_of_its_order_until_it_is_
     eventually("the metric of parked events", async || reports(4).await).await;
     // If another instance sends the events, this one must not report its old numbers.
     let take_over = "select pg_terminate_backend(pid, 5000) from pg_stat_activity
-        where datname = current_database() and application_name = 'orders outbox redis:eu';
+        where datname = current_database() and application_name = 'orders relay redis:eu';
         select pg_advisory_lock(hashtextextended('outbox sink redis:eu', 0))";
     sql.execute(take_over).await.unwrap();
     eventually("the metric to forget them", async || reports(0).await).await;

@@ -37,7 +37,7 @@ async fn buy_key(running: &Running, orders: &ServiceProcess) -> (Shopper, String
     (shopper, id)
 }
 
-async fn until_acknowledged(running: &Running, id: &str) {
+pub(crate) async fn until_acknowledged(running: &Running, id: &str) {
     eventually("the acknowledgement", async || {
         let found = running
             .inventory

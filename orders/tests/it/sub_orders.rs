@@ -5,9 +5,10 @@ use serde_json::{Value, json};
 use test_support::{ServiceProcess, Shopper, Staff, eventually, until};
 
 use super::{
+    integrations::assert_adds_up,
     paying::{LONG_MS, Shop, order_of},
     refunds::given_back,
-    requests::ask_quote,
+    requests::{ask_quote, edit},
     running::{as_owner, as_seller, new_guest},
 };
 
@@ -386,4 +387,26 @@ async fn the_owner_cancels_a_late_part_and_sellers_keep_to_their_stock_and_setti
         .await
         .expect(400)
         .json();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_seller_gets_the_amounts_of_its_part_and_no_own_fields_of_the_shop() {
+    let market = Market::open().await;
+    let path = format!("orders/{}", market.buy(&market.costs(9_300).await).await);
+    let fields = json!({"external_id": "SO-1", "metadata": {"margin": "SO-2"}});
+    let whole = edit(&market.owner, &path, fields).await.expect(200).json();
+    assert_adds_up(&whole["order"]);
+    let part = market.potter.read(&path).await;
+    assert_adds_up(&part["order"]);
+    assert_eq!(part["order"]["total"]["amount"], 2_300);
+    let listed = market
+        .potter
+        .read("orders?updated_since=2020-01-01T00:00:00Z")
+        .await;
+    assert_eq!(listed["items"][0]["updated_at"], whole["updated_at"]);
+    for shown in [part, listed] {
+        assert!(!shown.to_string().contains("SO-"), "{shown}");
+    }
+    let found = market.potter.read("orders?external_id=SO-1").await;
+    assert_eq!(found["items"], json!([]));
 }

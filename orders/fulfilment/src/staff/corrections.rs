@@ -1,6 +1,6 @@
-//! Staff correct the contact, address and tags of an order. A new address must cost the same.
+//! Staff correct the contact, address, tags and own fields of an order. A new address must cost the same.
 
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 use axum::extract::{Path, State};
 use http::HeaderMap;
@@ -12,11 +12,11 @@ use orders_records::{OrderAggregate, OrderCommand, TransitionRequest};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use storefront_service::{
-    Context, ProblemResponse, Staff, StrictJson, expected_version, invalid, invalid_field,
-    merge_patch,
+    Context, ProblemResponse, Staff, StrictJson, expected_version, invalid_field, merge_patch,
+    parse_object,
 };
 use storefront_token::Permission;
-use storefront_types::{CallContext, OrderId, Problem, ProblemType};
+use storefront_types::{CallContext, OrderId, OwnFields, Problem, ProblemType};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
@@ -25,7 +25,7 @@ use crate::{
     app::App,
     commands::{tags, transition_request},
     redaction::check_may_set_contact,
-    transition::carry_out,
+    transition::{carry_out, refusal},
 };
 
 impl App {
@@ -80,6 +80,32 @@ pub(crate) struct OrderPatch {
     delivery_address: Address,
     /// At most 20.
     tags: Vec<String>,
+    /// The order's id in another system. No two orders have the same one.
+    #[schema(min_length = 1, max_length = 255)]
+    external_id: Option<String>,
+    /// At most 50 pairs. A key has 1 to 40 characters, and a value at most 500. `null` removes a key.
+    #[serde(default)]
+    metadata: BTreeMap<String, String>,
+}
+
+impl OrderPatch {
+    fn own_fields(&self) -> OwnFields {
+        OwnFields::new(self.external_id.clone(), self.metadata.clone())
+    }
+
+    /// The problem names every wrong field.
+    fn merged(&self, patch: Value) -> Result<Self, Problem> {
+        let mut document = json!(self);
+        merge_patch(&mut document, patch);
+        let (merged, mut wrong) = parse_object::<Self>(document);
+        wrong.extend(
+            merged
+                .iter()
+                .flat_map(|merged| merged.own_fields().errors()),
+        );
+        let merged = merged.filter(|_| wrong.is_empty());
+        merged.ok_or_else(|| Problem::invalid_fields(wrong))
+    }
 }
 
 /// The place that decides about tax and shipping.
@@ -91,12 +117,13 @@ async fn place_of(app: &App, address: &Address) -> Result<DeliveryPlace, Problem
     Ok(found.await.unwrap_or_else(|| plain.into()))
 }
 
-/// Corrects the contact and the address, which needs the permission `sell`, or changes the tags.
+/// Corrects the contact and the address, which needs the permission `sell`, or changes the tags,
+/// `external_id` and `metadata`.
 /// The contact of an order with digital goods also needs `gift-cards`.
 /// The body is a JSON merge patch (RFC 7396).
 #[utoipa::path(patch, path = admin::ORDER, extensions(("x-permission" = json!("orders"))), params(("id" = OrderId, Path), ("If-Match" = String, Header)),
     request_body(content = OrderPatch, content_type = "application/merge-patch+json"),
-    responses((status = 200, body = OrderDetail), (status = 400, body = Problem), (status = 404, body = Problem), (status = 412, body = Problem)))]
+    responses((status = 200, body = OrderDetail), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn change(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -119,12 +146,16 @@ pub(crate) async fn change(
         contact: found.contact.clone(),
         delivery_address: found.address.clone(),
         tags: found.state.tags.clone(),
+        external_id: found.own_fields.external_id.clone(),
+        metadata: found.own_fields.metadata.clone(),
     };
-    let mut document = json!(before);
-    merge_patch(&mut document, patch);
-    let after: OrderPatch =
-        serde_json::from_value(document).map_err(|error| invalid("body", &error.to_string()))?;
+    let after = before.merged(patch)?;
     let mut commands = Vec::new();
+    // First, because only its write shows whether the `external_id` is taken.
+    let fields = after.own_fields();
+    if fields != found.own_fields {
+        commands.push(OrderCommand::SetOwnFields { fields });
+    }
     if (&after.contact, &after.delivery_address) != (&before.contact, &before.delivery_address) {
         staff.require(Permission::Sell)?;
         if after.contact != before.contact {
@@ -149,13 +180,21 @@ pub(crate) async fn change(
             }
             (request.contact, request.delivery_address)
         };
-        commands.push(OrderCommand::Correct { contact, address });
+        if contact != found.contact || address != found.address {
+            commands.push(OrderCommand::Correct { contact, address });
+        }
     }
     if after.tags != before.tags {
         commands.push(OrderCommand::Tag {
             add: tags(&after.tags)?,
             remove: before.tags,
         });
+    }
+    // A refused patch must not change a part of the order.
+    for command in commands.iter().skip(1) {
+        let request = transition_request(&id, &HeaderMap::new(), None, command.clone())?;
+        let tried = app.states.dry_run(&request).await;
+        tried.map_err(|error| refusal(order, error))?;
     }
     for command in commands {
         let request = transition_request(&id, &HeaderMap::new(), None, command)?;

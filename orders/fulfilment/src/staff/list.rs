@@ -3,19 +3,19 @@
 use std::sync::Arc;
 
 use axum::extract::State;
-use orders_api::{OrderStatus, OrderSummary, messages, paths::admin};
+use orders_api::{OrderStatus, messages, paths::admin};
 use orders_db::DatabaseError;
 use orders_http::{Answer, calling_seller, cursor, database_failed, no_such_order};
 use orders_records::OrderFilter;
 use serde::Deserialize;
-use storefront_service::{ProblemResponse, StrictQuery, invalid, invalid_field};
-use storefront_types::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, Page};
+use storefront_service::{ProblemResponse, StrictQuery, invalid, invalid_field, time_parameter};
+use storefront_types::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, OwnFields, Page, Problem};
 use texts::clean;
 use time::{Duration, OffsetDateTime};
 use utoipa::IntoParams;
 use uuid::Uuid;
 
-use crate::{app::App, redaction::for_staff};
+use crate::{app::App, staff_view::ListedOrder};
 
 const MAX_SEARCH: usize = 200;
 
@@ -42,13 +42,20 @@ pub(crate) struct ListQuery {
     /// Only orders of the last days.
     #[param(minimum = 1, maximum = 3650)]
     days: Option<u32>,
+    /// Only orders whose `updated_at` is this time (RFC 3339) or later. Ask with a minute of overlap.
+    #[param(format = DateTime)]
+    updated_since: Option<String>,
+    /// Only the order with this `external_id`.
+    #[param(min_length = 1, max_length = 255)]
+    external_id: Option<String>,
     /// `placed_at` lists the oldest order first, and `-placed_at` the newest.
     #[param(pattern = "^-?placed_at$")]
     sort: Option<String>,
     #[param(minimum = 1, maximum = 200)]
     limit: Option<u32>,
     cursor: Option<String>,
-    /// Only orders that follow this one in the list.
+    /// Only orders that follow this one in the list. An order can appear behind it later, so follow
+    /// `/admin/v1/events` to synchronize.
     #[param(value_type = Option<String>, format = Uuid)]
     after: Option<Uuid>,
 }
@@ -68,7 +75,7 @@ fn known_status(text: &str) -> Result<OrderStatus, ProblemResponse> {
 
 /// Lists orders, the oldest first. Without the permission `sales`, they have no amounts. A seller
 /// gets its own parts.
-#[utoipa::path(get, path = admin::ORDERS, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))), params(ListQuery), responses((status = 200, body = Page<OrderSummary>)))]
+#[utoipa::path(get, path = admin::ORDERS, extensions(("x-permission" = json!("orders")), ("x-seller" = json!(true))), params(ListQuery), responses((status = 200, body = Page<ListedOrder>)))]
 pub(crate) async fn list(
     State(app): State<Arc<App>>,
     StrictQuery(query): StrictQuery<ListQuery>,
@@ -112,6 +119,13 @@ pub(crate) async fn list(
             return Err(invalid_field(name, reason));
         }
     }
+    if let Some(error) = query
+        .external_id
+        .as_deref()
+        .and_then(OwnFields::external_id_error)
+    {
+        return Err(Problem::invalid_fields([error]).into());
+    }
     let caller = calling_seller();
     let mut after = cursor(query.cursor.as_deref())?;
     if let Some(order) = query.after {
@@ -132,12 +146,14 @@ pub(crate) async fn list(
         from: query
             .days
             .map(|days| OffsetDateTime::now_utc() - Duration::days(days.into())),
+        updated_since: time_parameter("updated_since", query.updated_since.as_deref())?,
+        external_id: query.external_id,
         is_newest_first: query.sort.as_deref() == Some("-placed_at"),
         after,
     };
     if let Some(seller) = &caller {
         let page = app.states.list_sub_orders(seller, &filter, limit).await;
-        return Ok(for_staff(&page.map_err(database_failed)?));
+        return app.listed(page.map_err(database_failed)?).await;
     }
     let is_search = filter.search.is_some();
     let page = app
@@ -153,5 +169,5 @@ pub(crate) async fn list(
             }
             error => database_failed(error),
         });
-    Ok(for_staff(&page?))
+    app.listed(page?).await
 }

@@ -22,7 +22,7 @@ use crate::{
     app::App,
     bulk_actions::{Action, Delay},
     commands::{self, IfMatch, MAX_REFERENCE, optional, positive, transition_request},
-    redaction::for_staff,
+    staff_view,
     transition::{carry_out, recorded, refusal},
 };
 
@@ -38,7 +38,7 @@ impl App {
             Some(seller) => order.for_seller(&seller).ok_or_else(no_such_order)?,
             None => order.detail(),
         };
-        Ok(for_staff(&detail))
+        Ok(staff_view::respond(&order, &detail))
     }
 
     /// Takes the card payment that the customer has authorised, before staff record another one. A
@@ -116,9 +116,8 @@ pub(crate) async fn allocate(
     let command = OrderCommand::Allocate { lines: Vec::new() };
     let request = transition_request(&id, &headers, body.reason.as_deref(), command)?;
     app.check_seen(&request).await?;
-    Ok(for_staff(
-        &app.allocate_named(request, &named).await?.detail(),
-    ))
+    let order = app.allocate_named(request, &named).await?;
+    Ok(staff_view::respond(&order, &order.detail()))
 }
 
 #[derive(Debug, IntoParams)]

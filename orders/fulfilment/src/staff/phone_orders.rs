@@ -8,20 +8,22 @@ use orders_api::{
     Address, Billing, CheckoutQuote, CheckoutRequest, Contact, Destination, Order, QuoteRequest,
     UnitsOf, WayToPay, messages, paths::admin,
 };
-use orders_checkout::{Bought, CartError, CartRecord, Owner, checked, not_bought, respond};
-use orders_http::{Answer, database_failed, required_key, unavailable};
+use orders_checkout::{Bought, CartError, CartRecord, Owner, checked, not_bought};
+use orders_http::{Answer, database_failed, no_such_order, required_key, unavailable};
 use orders_payments::Payments;
 use orders_pricing::{Id, Place};
-use serde::Deserialize;
+use orders_records::FieldsClaim;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use storefront_service::{Context, ProblemResponse, Staff, StrictJson, invalid_field, private};
 use storefront_types::{
-    CallContext, Currency, IdempotencyKey, Problem, ProblemType, ShopperId, Sku,
+    CallContext, Currency, IdempotencyKey, OwnFields, Problem, ProblemType, ShopperId, Sku,
 };
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use crate::{app::App, redaction::check_may_set_contact};
+use crate::{app::App, redaction::check_may_set_contact, staff_view::with_amounts};
 
 /// No region has this name, so every instance reads these carts from PostgreSQL. A request that is
 /// repeated in another region finds the same cart.
@@ -45,9 +47,25 @@ pub(crate) struct PhoneOrder {
     shipping_method: Option<String>,
     /// A way to pay of the market. By default, the order has no instructions and no time limit.
     way_to_pay: Option<WayToPay>,
+    /// The order's id in another system. If another order has it, nothing is bought.
+    #[schema(min_length = 1, max_length = 255)]
+    external_id: Option<String>,
+    /// At most 50 pairs. A key has 1 to 40 characters, and a value at most 500.
+    #[serde(default)]
+    metadata: BTreeMap<String, String>,
     /// Returns the price, and takes no order.
     #[serde(default)]
     only_price: bool,
+}
+
+/// An order that staff took.
+#[derive(Serialize, ToSchema)]
+struct TakenOrder {
+    #[serde(flatten)]
+    #[schema(value_type = Order)]
+    order: Value,
+    #[serde(flatten)]
+    own: OwnFields,
 }
 
 pub(crate) fn request(
@@ -80,6 +98,21 @@ pub(crate) fn place(address: &Address) -> Result<Place, ProblemResponse> {
 }
 
 impl App {
+    /// Makes sure before the purchase that its order can have these fields.
+    async fn claim(&self, shopper: ShopperId, own: &OwnFields) -> Result<(), ProblemResponse> {
+        let claim = self.states.claim_own_fields(shopper, own).await;
+        let refusal = match claim.map_err(database_failed)? {
+            FieldsClaim::Held => return Ok(()),
+            FieldsClaim::Taken => OwnFields::taken(),
+            FieldsClaim::OtherFields => Problem::new(ProblemType::IdempotencyKeyReused)
+                .detail(messages::command_key_reused()),
+            FieldsClaim::Undecided => Problem::new(ProblemType::OrderConflict).detail(
+                "an earlier request with this external_id has no result yet; repeat it with its Idempotency-Key",
+            ),
+        };
+        Err(refusal.into())
+    }
+
     /// Returns a cart with these units at the prices of the catalog.
     pub(crate) async fn cart(
         &self,
@@ -128,6 +161,7 @@ impl App {
 #[utoipa::path(post, path = admin::ORDERS, extensions(("x-permission" = json!("sell"))), request_body = PhoneOrder,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
     responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 404, body = Problem)))]
+    responses((status = 200, body = CheckoutQuote), (status = 201, body = TakenOrder), (status = 202, body = TakenOrder), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -136,6 +170,11 @@ pub(crate) async fn create(
     StrictJson(order): StrictJson<PhoneOrder>,
 ) -> Answer {
     let key = required_key(&headers)?;
+    let own = OwnFields::new(order.external_id, order.metadata);
+    let errors = own.errors();
+    if !errors.is_empty() {
+        return Err(Problem::invalid_fields(errors).into());
+    }
     let mut request = checked(CheckoutRequest {
         billing: order.billing,
         way_to_pay: order.way_to_pay,
@@ -146,7 +185,7 @@ pub(crate) async fn create(
         .iter()
         .map(|line| (line.sku.clone(), line.quantity.get()))
         .collect();
-    let choices = serde_json::json!([order.currency, order.shipping_method]).to_string();
+    let mut choices = json!([order.currency, order.shipping_method]).to_string();
     let goods = app.cart(&context, &lines, order.currency).await?;
     let mut checkouts = app.checkouts.with_context(context.clone());
     checkouts.services.payments = Payments::new(None);
@@ -198,19 +237,44 @@ pub(crate) async fn create(
             Err(reason) => return Err(not_bought(reason)),
         }
     }
+    let has_claim = !own.is_empty();
+    if has_claim {
+        app.claim(shopper, &own).await?;
+        // A repetition with other fields is another request.
+        choices.push_str(&format!(
+            "{:?}",
+            Sha256::digest(json!(own).to_string()).to_vec()
+        ));
+    }
     let bought = checkouts
         .run_for_goods(&owner, key.clone(), request, (goods.units(), &choices))
         .await;
-    if let Ok(Bought::Placed(order)) = &bought {
-        app.states
-            .add_note(
-                order.id,
-                key.as_str(),
-                &staff.to_string(),
-                "Took this order by phone.",
-            )
-            .await
-            .map_err(database_failed)?;
+    match bought.map_err(not_bought) {
+        Ok(Bought::Placed(order)) => {
+            let author = staff.to_string();
+            let noted =
+                app.states
+                    .add_note(order.id, key.as_str(), &author, "Took this order by phone.");
+            noted.await.map_err(database_failed)?;
+            let stored = app.states.read(order.id).await.map_err(database_failed)?;
+            let stored = stored.ok_or_else(no_such_order)?;
+            let taken = TakenOrder {
+                order: with_amounts(&order, &stored.priced.quote),
+                own: stored.own_fields,
+            };
+            Ok(private(StatusCode::CREATED, &taken))
+        }
+        Ok(Bought::Accepted(order)) => {
+            let order = json!(order);
+            Ok(private(StatusCode::ACCEPTED, &TakenOrder { order, own }))
+        }
+        Err(refusal) => {
+            // After any other answer, an order of this key may still be recorded.
+            if has_claim && matches!(refusal.0.status, 400 | 402 | 409) {
+                let released = app.states.release_own_fields(shopper).await;
+                released.map_err(database_failed)?;
+            }
+            Err(refusal)
+        }
     }
-    respond(bought)
 }

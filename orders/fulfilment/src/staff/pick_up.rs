@@ -13,7 +13,7 @@ use storefront_types::{OrderId, Problem};
 use crate::{
     app::App,
     commands::{IfMatch, transition_request},
-    redaction::for_staff,
+    staff_view,
     transition::carry_out,
 };
 
@@ -30,7 +30,7 @@ impl App {
         self.allocate_first(id).await?;
         let request = self.past_routine(&request).await?;
         let done = carry_out(self, &background_context(), &request).await?;
-        Ok(for_staff(&done.detail()))
+        Ok(staff_view::respond(&done, &done.detail()))
     }
 }
 

@@ -18,7 +18,7 @@ use uuid::Uuid;
 use crate::{
     app::App,
     commands::{IfMatch, MAX_REFERENCE, optional, positive, transition_request},
-    redaction::for_staff,
+    staff_view,
     transition::refusal,
 };
 
@@ -100,7 +100,6 @@ pub(crate) async fn retry_refund(State(app): State<Arc<App>>, Path(id): Path<Str
         .parse()
         .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     let retried = app.states.retry_refunds(id).await;
-    Ok(for_staff(
-        &retried.map_err(|error| refusal(id, error))?.detail(),
-    ))
+    let order = retried.map_err(|error| refusal(id, error))?;
+    Ok(staff_view::respond(&order, &order.detail()))
 }

@@ -4,11 +4,11 @@ use orders_api::{Backlog, OrderStatus, OrderSummary, PaymentStatus, Tasks};
 use orders_db::{DatabaseError, within};
 use sqlx::{AssertSqlSafe, Postgres, QueryBuilder, Row, postgres::PgRow};
 use storefront_types::{Currency, Money, OrderId, Page, SellerId, ShopperId};
-use time::OffsetDateTime;
+use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
 use super::search_index::{SearchIndex, Wanted, push_tag};
-use crate::{OrderAggregate, StateStore, is_same_number};
+use crate::{OrderAggregate, StateStore, is_same_number, own_fields::UPDATED_AT};
 
 /// The dashboard shows a larger number as "1,000+".
 pub(crate) const MAX_COUNT: i64 = 1_001;
@@ -44,6 +44,9 @@ const PAYMENT_STATUS: &str = "(
         left join awaited_payment on awaited_payment.order_id = o.id
         left join payment on payment.order_id = o.id)";
 
+/// The table `late_write` has each write that came later than this after the checkout.
+const LATE: Duration = Duration::MINUTE;
+
 /// Which orders to list. An empty filter lists all but test orders.
 #[derive(Clone, Debug, Default)]
 pub struct OrderFilter {
@@ -54,8 +57,54 @@ pub struct OrderFilter {
     pub wants_return: bool,
     pub tag: Option<String>,
     pub from: Option<OffsetDateTime>,
+    pub updated_since: Option<OffsetDateTime>,
+    pub external_id: Option<String>,
     pub is_newest_first: bool,
     pub after: Option<(OffsetDateTime, Uuid)>,
+}
+
+/// Where a part of the list comes from. The sources of one list have no order in common.
+#[derive(Clone, Copy)]
+enum Source<'a> {
+    Ids(&'a [Uuid]),
+    All,
+    PlacedSince(OffsetDateTime),
+    /// Orders that were placed before the other source begins, and written since this time.
+    WrittenLate(OffsetDateTime),
+}
+
+impl Source<'_> {
+    fn push(self, query: &mut QueryBuilder<Postgres>, order: &str) {
+        match self {
+            Self::Ids(ids) => {
+                // With `id = any(…)`, a stored plan can read all orders by time to find these.
+                query.push("(select known.* from unnest(");
+                query.push_bind(ids.to_vec()).push(
+                    ") wanted (id), lateral (select * from shop_order where id = wanted.id limit 1) known) sifted",
+                );
+            }
+            Self::All => {
+                query.push("shop_order where true");
+            }
+            Self::PlacedSince(time) => {
+                query.push("shop_order where placed_at >= ").push_bind(time);
+            }
+            Self::WrittenLate(since) => {
+                // Time and id come from `late`, so PostgreSQL sorts it first, and looks up only a page.
+                query.push(
+                    "(select distinct placed_at, order_id as id from late_write where at >= ",
+                );
+                query.push_bind(since).push(" and placed_at < ");
+                query.push_bind(since.saturating_sub(LATE));
+                query.push(format_args!(" order by placed_at{order}, id{order}"));
+                query.push(
+                    ") late, lateral (
+                        select status, version, shopper_id, total_amount, currency, tags, delivery_address, price, is_test, recorded_at
+                        from shop_order where id = late.id and placed_at = late.placed_at limit 1) known where true",
+                );
+            }
+        }
+    }
 }
 
 /// `sifted` has the orders of the page, if the list has a search or a tag.
@@ -77,24 +126,26 @@ fn query(filter: &OrderFilter, sifted: Option<&[Uuid]>, limit: u32) -> QueryBuil
         true => vec![filter.statuses.as_slice()],
         false => filter.statuses.chunks(1).collect(),
     };
-    for (nth, statuses) in parts.into_iter().enumerate() {
+    let sources = match (sifted, filter.updated_since) {
+        (Some(ids), _) => vec![Source::Ids(ids)],
+        (None, None) => vec![Source::All],
+        (None, Some(since)) => vec![
+            Source::PlacedSince(since.saturating_sub(LATE)),
+            Source::WrittenLate(since),
+        ],
+    };
+    let parts = parts
+        .into_iter()
+        .flat_map(|statuses| sources.iter().map(move |source| (statuses, source)));
+    for (nth, (statuses, source)) in parts.enumerate() {
         query.push(if nth == 0 { "" } else { " union all " });
         query.push(
             "(select id, status, version, shopper_id, total_amount, currency, placed_at, tags, delivery_address ->> 'name' as name,
                 delivery_address ->> 'city' as city from ",
         );
-        match sifted {
-            Some(ids) => {
-                // With `id = any(…)`, a stored plan can read all orders by time to find these.
-                query.push("(select known.* from unnest(");
-                query.push_bind(ids.to_vec()).push(
-                    ") wanted (id), lateral (select * from shop_order where id = wanted.id limit 1) known) sifted",
-                );
-            }
-            None => {
-                query.push("shop_order where true");
-                add_conditions(&mut query, filter, statuses);
-            }
+        source.push(&mut query, order);
+        if sifted.is_none() {
+            add_conditions(&mut query, filter, statuses);
         }
         query
             .push(format_args!(" order by placed_at{order}, id{order} limit "))
@@ -142,6 +193,15 @@ fn add_conditions(
     }
     if let Some(from) = filter.from {
         query.push(" and placed_at >= ").push_bind(from);
+    }
+    if let Some(since) = filter.updated_since {
+        query
+            .push(format_args!(" and {UPDATED_AT} >= "))
+            .push_bind(since);
+    }
+    if let Some(external_id) = &filter.external_id {
+        query.push(" and id = (select order_id from order_own_fields where external_id = ");
+        query.push_bind(external_id.clone()).push(")");
     }
     if let Some((at, id)) = filter.after {
         let beyond = if filter.is_newest_first { "<" } else { ">" };
@@ -228,7 +288,9 @@ impl StateStore {
             None => None,
         };
         let mut query = query(filter, sifted.as_deref(), limit);
-        within(async { page_of(&query.build().fetch_all(&self.sql).await?, limit) }).await
+        // A kept plan would not know how many orders have changed.
+        let query = query.build().persistent(filter.updated_since.is_none());
+        within(async { page_of(&query.fetch_all(&self.sql).await?, limit) }).await
     }
 
     /// Returns when an order was placed. `None`: PostgreSQL does not have it, or not for this seller.

@@ -9,6 +9,7 @@ use texts::code;
 use crate::{
     StateStore,
     lists::orders::{MAX_COUNT, OrderFilter, WAITS, page_of},
+    own_fields::UPDATED_AT,
 };
 
 /// A seller searches only what it can see: the number, the recipient and its own SKUs.
@@ -66,7 +67,7 @@ impl StateStore {
         if filter.wants_return {
             query.push(" and part.expects_return");
         }
-        if filter.tag.is_some() {
+        if filter.tag.is_some() || filter.external_id.is_some() {
             query.push(" and false");
         }
         if let Some(text) = &filter.search {
@@ -74,6 +75,11 @@ impl StateStore {
         }
         if let Some(from) = filter.from {
             query.push(" and part.placed_at >= ").push_bind(from);
+        }
+        if let Some(since) = filter.updated_since {
+            query
+                .push(format_args!(" and {UPDATED_AT} >= "))
+                .push_bind(since);
         }
         if let Some((at, id)) = filter.after {
             let beyond = if filter.is_newest_first { "<" } else { ">" };

@@ -2,7 +2,7 @@
 //! payment.
 
 use orders_db::Connections;
-use orders_outbox::OrderEvent;
+use orders_outbox::{ChangedField, OrderEvent};
 use serde::Serialize;
 use sqlx::{AssertSqlSafe, PgConnection, PgExecutor, types::Json};
 use time::OffsetDateTime;
@@ -12,9 +12,9 @@ use super::{Statement, TransitionRequest};
 use crate::{
     aggregate::{OrderAggregate, TransitionRow},
     by_key::ID_PARAMETER,
-    command::{Change, Command},
+    command::Change,
     effect::{Effect, EffectBody, effects, with_stock_details},
-    publish::event_of,
+    publish::{changed_fields, event_of},
 };
 
 /// A change as the history has it.
@@ -25,6 +25,9 @@ struct StoredChange<'a> {
     /// `false` for a cancellation whose goods did not return to stock. It changes nothing in the order.
     #[serde(skip_serializing_if = "Option::is_none")]
     restock: Option<bool>,
+    /// Without their values.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    changed: Vec<ChangedField>,
 }
 
 pub(super) struct Write<'a> {
@@ -36,7 +39,7 @@ pub(super) struct Write<'a> {
     withdrawal: Option<&'a Statement>,
     goods_leave: bool,
     effects: Vec<Effect>,
-    event: Option<OrderEvent>,
+    event: OrderEvent,
 }
 
 /// The provider has captured the payment.
@@ -65,17 +68,18 @@ impl<'a> Write<'a> {
             }
         }
         let event = event_of(
-            order.id,
-            order.priced.total(),
+            order,
+            &request.command,
             (&after, change),
             request.reason.as_deref(),
             withdrawal.map(|(number, _)| number),
         );
-        // The shopper must not be told of a refund, because no money goes back.
-        let is_accepted_shortfall =
-            matches!(request.command, Command::Receive { .. }) && change.refund() > 0;
         let restock = request.command.is_without_restock().then_some(false);
-        let stored = serde_json::to_value(StoredChange { change, restock });
+        let stored = serde_json::to_value(StoredChange {
+            change,
+            restock,
+            changed: changed_fields(order, &request.command),
+        });
         Ok(Self {
             request,
             version: after.version,
@@ -85,7 +89,7 @@ impl<'a> Write<'a> {
             withdrawal: withdrawal.map(|(_, statement)| statement),
             goods_leave: matches!(change, Change::Shipped { .. } | Change::HandedOver { .. }),
             effects,
-            event: event.filter(|_| !is_accepted_shortfall),
+            event,
         })
     }
 
@@ -140,7 +144,7 @@ impl<'a> Write<'a> {
                  on conflict (id) do nothing
              ), event as (
                  insert into outbox (topic, key, sequence, payload)
-                 select $13, id::text, $2, $14 from changed where $13::text is not null
+                 select $13::text, id::text, $2, $14 from changed
              ), capture_due as (
                  -- Only payments that wait for the first goods to leave have no date.
                  update payment set due_at = now()
@@ -168,8 +172,8 @@ impl<'a> Write<'a> {
             .bind(ids)
             .bind(kinds)
             .bind(bodies)
-            .bind(self.event.as_ref().map(OrderEvent::kind))
-            .bind(self.event.as_ref().map(Json))
+            .bind(self.event.kind())
+            .bind(Json(&self.event))
             .bind(self.goods_leave)
             .bind(capture.is_some())
             .bind(capture.and_then(|capture| capture.reference))

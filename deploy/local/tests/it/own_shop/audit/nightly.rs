@@ -26,7 +26,7 @@ use crate::running::{Running, text};
 const UNCHECKED: &[(&str, &str)] = &[
     (
         "staff enter it, and nothing else has it",
-        "assistants business discount_name imported_order order_limit order_note reorder_point seller_terms setting shipping_name \
+        "assistants business discount_name imported_order order_limit order_note order_own_fields reorder_point seller_terms setting shipping_name \
          shop_provider stock_command stock_location digital_file digital_file_part licence_key.content \
          gift_card.created_at incoming_delivery.location incoming_delivery.quantity incoming_delivery.expected_on incoming_delivery.note \
          incoming_delivery.version incoming_receipt.location *.reason *.actor",
@@ -54,6 +54,7 @@ const UNCHECKED: &[(&str, &str)] = &[
     (
         "it moves neither money nor units",
         "_sqlx_migrations accepted_finding audit_entry cart cart_failover contact_hash_key erased_contact guest_link idempotent_request link_guess opened_download order_browser \
+        "_sqlx_migrations accepted_finding audit_entry cart cart_failover contact_hash_key erased_contact guest_link late_write link_guess opened_download order_browser \
          payment_event postcode_guess visits_of_quarter",
     ),
     (
@@ -65,7 +66,7 @@ const UNCHECKED: &[(&str, &str)] = &[
     (
         "this shop has no such row: it has no archive, contact, test order, withdrawal or payout",
         "booking.payout_id order_transition.withdrawal shop_order.contact shop_order.contact_version \
-         archive archived_units bank_account bank_file payout released_hold stripe_account test_booking",
+         archive archived_units bank_account bank_file payout released_hold stripe_account test_booking test_event",
     ),
 ];
 
