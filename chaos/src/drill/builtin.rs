@@ -120,7 +120,7 @@ mod tests {
                 .unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(read.name, drill.name);
             assert!(
-                !read.schedule().is_empty() && read.expect.invariants.len() == 13,
+                !read.schedule().is_empty() && read.expect.invariants.len() == 14,
                 "{}",
                 drill.name
             );

@@ -22,6 +22,8 @@ pub(super) struct FinalReads {
     pub(super) sale: Result<SaleReport, String>,
     /// For a flash sale.
     pub(super) unsold: Option<Unsold>,
+    /// If the experiment expects `event_feed`.
+    pub(super) feed: Option<Verdict>,
 }
 
 /// The unsold units of a sale.
@@ -53,6 +55,7 @@ pub(super) fn judge(
     );
     run.proved(proof);
     run.checks.extend(audited(reads.sale.as_ref()));
+    run.checks.extend(reads.feed);
     if let Err(why) = totals {
         // Without the stores, the history can prove a leak, but never that all units are there.
         let of_books = |verdict: &&mut Verdict| {
@@ -225,6 +228,7 @@ mod tests {
             totals: Ok(StoreTotals::default()),
             sale: Ok(SaleReport::default()),
             unsold: None,
+            feed: None,
         }
     }
 

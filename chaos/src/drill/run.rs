@@ -18,12 +18,13 @@ use super::{
 };
 use crate::{
     audit,
+    check::{EVENT_FEED, Verdict},
     deployment::Deployment,
-    experiment::{Experiment, LONGEST_RUN},
+    experiment::{Experiment, Invariant, LONGEST_RUN},
     fault::{Injector, primary},
     report::Regions,
     run::{Run, describe, versions},
-    workload::{ExtraLoad, Journeys, Meter, Plan, Sale, drive_with, test_products},
+    workload::{ExtraLoad, FeedPoller, Journeys, Meter, Plan, Sale, drive_with, test_products},
 };
 
 /// A failover of PostgreSQL takes several seconds.
@@ -73,6 +74,10 @@ async fn run_locked(
         None => None,
     };
     let journeys = Journeys::prepare(topology).await?;
+    let mut poller = match experiment.expect.invariants.contains(&Invariant::EventFeed) {
+        true => Some(FeedPoller::open(topology).await?),
+        false => None,
+    };
     let began_at = OffsetDateTime::now_utc().format(&Rfc3339)?;
     let meter = Arc::new(Meter::new(Instant::now()));
     let history = setting.folder.history();
@@ -93,6 +98,7 @@ async fn run_locked(
         let orchestrated = tokio::select! {
             done = orchestrate(&runner, sale.as_deref(), &journeys, history, setting.stop) => done,
             never = follow_primary(&runner, &mut primaries) => match never {},
+            never = follow_feed(poller.as_mut()) => match never {},
         };
         let _ = stop.send(true);
         tell(&Event::LookingUp);
@@ -107,6 +113,15 @@ async fn run_locked(
     let audited = audit::read_sale(topology, audit::DEFAULT_GRACE)
         .await
         .map_err(|error| format!("cannot audit the orders: {error:#}"));
+    let feed = match poller {
+        Some(poller) => Some(poller.finish(topology).await.unwrap_or_else(|error| {
+            Verdict::skipped(
+                EVENT_FEED,
+                &format!("cannot compare the feed with the orders: {error:#}"),
+            )
+        })),
+        None => None,
+    };
     let unsold = match &sale {
         Some(sale) => Some(Unsold {
             sku: sale.sku().to_string(),
@@ -145,12 +160,20 @@ async fn run_locked(
             totals,
             sale: audited,
             unsold,
+            feed,
         },
     );
     setting
         .folder
         .write_with(&run, &Regions::of(&load_result.shop, primaries))?;
     Ok(run)
+}
+
+async fn follow_feed(poller: Option<&mut FeedPoller>) -> Infallible {
+    match poller {
+        Some(poller) => poller.follow().await,
+        None => pending().await,
+    }
 }
 
 /// Records each change of PostgreSQL's primary, with its time.

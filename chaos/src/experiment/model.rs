@@ -7,8 +7,8 @@ use rand_chacha::ChaCha8Rng;
 
 use crate::{
     check::{
-        AS_CONFIRMED, BOUNDED_STALENESS, CART_CHANGES, CONSERVATION, EXACTLY_ONCE, LIMITS,
-        LINEARIZABLE, MONEY, NO_LOST_ACK, NO_OVERSELL, ONE_ORDER, RESTOCKS, SHELF,
+        AS_CONFIRMED, BOUNDED_STALENESS, CART_CHANGES, CONSERVATION, EVENT_FEED, EXACTLY_ONCE,
+        LIMITS, LINEARIZABLE, MONEY, NO_LOST_ACK, NO_OVERSELL, ONE_ORDER, RESTOCKS, SHELF,
     },
     fault::{Entry, Fault, Target},
 };
@@ -190,10 +190,11 @@ pub enum Invariant {
     Limits,
     Restocks,
     Shelf,
+    EventFeed,
 }
 
 impl Invariant {
-    pub(super) const NAMES: [(&'static str, Self); 12] = [
+    pub(super) const NAMES: [(&'static str, Self); 13] = [
         (NO_OVERSELL, Self::NoOversell),
         (NO_LOST_ACK, Self::NoLostAck),
         (CONSERVATION, Self::Conservation),
@@ -206,6 +207,7 @@ impl Invariant {
         (LIMITS, Self::Limits),
         (RESTOCKS, Self::Restocks),
         (SHELF, Self::Shelf),
+        (EVENT_FEED, Self::EventFeed),
     ];
 
     /// The check that decides about this invariant.

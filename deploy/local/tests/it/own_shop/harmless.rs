@@ -29,7 +29,7 @@ fn start(running: &Running, folder: &Path, at: &str) -> Child {
         load = {{ rate = 4, inventory_rate = 1, seller = true }}
         steady = {{ window = "2s", checkout_success = ">= 50%" }}
         step = [{{ at = "{at}", fault = "process.pause", target = "random(redis)", for = "500ms" }}]
-        expect = {{ invariants = ["no_lost_ack", "conservation", "exactly_once", "as_confirmed", "money", "limits"] }}"#
+        expect = {{ invariants = ["no_lost_ack", "conservation", "exactly_once", "as_confirmed", "money", "limits", "event_feed"] }}"#
     );
     let file = folder.join("harmless.toml");
     std::fs::write(&file, experiment).unwrap();
@@ -80,6 +80,8 @@ async fn drills_change_nothing_that_the_merchant_sees_and_pass_beside_real_shopp
     let passed = ended(drill).await;
     assert_eq!(passed.status.code(), Some(0), "{}", text(&passed));
     books.assert_unchanged(&running, "after a drill").await;
+    let feed = running.staff(ORDERS).read("events?limit=200").await;
+    assert!(!feed.to_string().contains("chaos-test:"), "{feed}");
     let invoice = "select order_id from document where number = 2";
     assert_eq!(sql(&running, "orders", invoice), order["id"]);
     let visits = "select coalesce(sum(filled_carts) <= 2 and sum(product + cart + checkout) = 0, true) from visits_of_quarter";
