@@ -4,7 +4,7 @@
 use orders_records::OrderChange;
 use utoipa::{
     PartialSchema, ToSchema,
-    openapi::{ObjectBuilder, OpenApi, Ref, RefOr, Schema, Type},
+    openapi::{ArrayBuilder, Object, ObjectBuilder, OpenApi, Ref, RefOr, Schema, Type},
 };
 
 /// Gives `change` of a history entry its type.
@@ -20,6 +20,7 @@ pub fn document_history(document: &mut OpenApi) {
     entry.properties.insert("change".to_owned(), reference);
     let mut change = OrderChange::schema();
     if let RefOr::T(Schema::OneOf(kinds)) = &mut change {
+        kinds.items.iter_mut().for_each(add_changed_fields);
         kinds.items.insert(0, placed());
     }
     add_restock(&mut change);
@@ -54,4 +55,20 @@ fn placed() -> RefOr<Schema> {
         .enum_values(Some(["placed"]));
     let placed = ObjectBuilder::new().property("kind", kind).required("kind");
     placed.into()
+}
+
+/// The history stores these names beside the change.
+fn add_changed_fields(kind: &mut RefOr<Schema>) {
+    let RefOr::T(Schema::Object(kind)) = kind else {
+        return;
+    };
+    let names = serde_json::json!(kind.properties.get("kind"));
+    if names["enum"][0] == "tagged" || names["enum"][0] == "corrected" {
+        let changed = ArrayBuilder::new()
+            .items(Object::with_type(Type::String))
+            .description(Some(
+                "The fields beside `tags` that changed, such as `metadata`.",
+            ));
+        kind.properties.insert("changed".to_owned(), changed.into());
+    }
 }
