@@ -8,9 +8,9 @@ use storefront_tls::Peers;
 use storefront_types::{CallContext, Problem, ProblemType, SellerId, Sku};
 
 use crate::{
-    BrandImages, Branding, CatalogChange, Goods, GoodsRequest, PriceQuotes, PricesRequest,
-    ProductNames, SellerHold, SellerHoldReason, SellerNotice, SellerPause, SellerRecord,
-    SellerState, ShopProfile, paths,
+    BrandImages, Branding, CatalogChange, FrontEndSettings, Goods, GoodsRequest, PriceQuotes,
+    PricesRequest, ProductNames, SellerHold, SellerHoldReason, SellerNotice, SellerPause,
+    SellerRecord, SellerState, ShopProfile, paths,
 };
 
 /// Longest wait for prices. Each catalog gets an equal share of it.
@@ -76,6 +76,16 @@ impl CatalogClient {
                 Ok(Branding::new(&profile, BrandImages::default()))
             }
             brand => brand,
+        }
+    }
+
+    pub async fn front_end(&self, context: &CallContext) -> Result<FrontEndSettings, ClientError> {
+        match self.get(context, paths::FRONT_END).await {
+            // An older catalog lacks the route.
+            Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => {
+                Ok(FrontEndSettings::default())
+            }
+            settings => settings,
         }
     }
 

@@ -8,6 +8,7 @@ mod client;
 pub mod color;
 mod current_brand;
 mod feed_id;
+mod front_end;
 mod lookup;
 pub mod messages;
 mod product;
@@ -28,6 +29,7 @@ pub use brand::{BrandImages, Branding};
 pub use client::{CatalogClient, ClientError};
 pub use current_brand::CurrentBrand;
 pub use feed_id::{feed_id, named_sku};
+pub use front_end::{FrontEndSettings, parse_origin};
 pub use lookup::{AdminCategory, ListedVariant, Named, Names, Tags};
 pub use product::{
     CatalogChange, Category, CategoryFacet, Facets, Good, Goods, GoodsRequest, Image, ListItem,
@@ -74,6 +76,8 @@ pub mod paths {
     pub const SHOP: &str = "/v1/shop";
     /// [`crate::Branding`]. It needs no PostgreSQL. Internal.
     pub const BRAND: &str = "/internal/v1/brand";
+    /// [`crate::FrontEndSettings`]. It needs no PostgreSQL. Internal.
+    pub const FRONT_END: &str = "/internal/v1/front-end";
     pub const SELLER: &str = "/v1/sellers/{id}";
     /// [`crate::SellerRecord`] in every state. It needs no PostgreSQL. Internal.
     pub const SELLER_RECORD: &str = "/internal/v1/sellers/{id}";
@@ -132,6 +136,7 @@ pub mod paths {
         pub const SHOP: &str = "/admin/v1/shop";
         pub const BRAND_IMAGES: &str = "/admin/v1/shop/images";
         pub const BRAND_IMAGE: &str = "/admin/v1/shop/images/{kind}";
+        pub const FRONT_END_KEY: &str = "/admin/v1/shop/front-end-key";
         pub const SHOP_PICTURES: &str = "/admin/v1/shop/pictures";
         pub const PRODUCT_COPIES: &str = "/admin/v1/products/{id}/copies";
         pub const SELLERS: &str = "/admin/v1/sellers";

@@ -22,6 +22,8 @@ storefront_types::declare_messages! {
     invalid_synonym_rule() = "write WORD, WORD or WORD => WORD";
     too_few_synonyms() = "name at least two words";
     invalid_link() = "use https://..., or a path that begins with /";
+    invalid_origin() = "use an origin such as https://www.shop.example, without a path or a wildcard; only localhost can have http://";
+    too_many_origins(max) = "use at most {max} origins";
     invalid_color() = "use a color such as #a03020";
     invalid_languages(max) = "use 1 to {max} codes of two letters, such as en";
     too_many_links(max) = "use at most {max} links";

@@ -6,6 +6,7 @@ mod categories;
 mod change;
 mod copies;
 mod fields;
+mod front_end;
 mod names;
 mod own_fields;
 mod redirects;

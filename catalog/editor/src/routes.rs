@@ -46,6 +46,9 @@ use crate::{
     redirects,
     seo::Seo,
     shop, variants,
+    copies,
+    fields::parse_product,
+    front_end, names, redirects, seo, shop, variants,
 };
 
 /// A product with 2,048 variants has 400 KB.
@@ -107,12 +110,15 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         ))
         .routes(routes!(shop::show, shop::change))
         .routes(routes!(shop::add_shop_picture))
+        .routes(routes!(front_end::replace_front_end_key))
         .routes(routes!(brand_images::show))
         .routes(routes!(brand_images::upload, brand_images::remove))
         .routes(routes!(copies::copy))
         .routes(routes!(audit_log));
     document::<Seo>(routes.get_openapi_mut());
     document::<OwnFields>(routes.get_openapi_mut());
+    seo::document(routes.get_openapi_mut());
+    front_end::document(routes.get_openapi_mut());
     routes
 }
 

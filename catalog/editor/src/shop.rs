@@ -15,18 +15,21 @@ use catalog_products::{
     rules::is_line,
     seller,
     settings::{notify, read, write},
-    store::{BRAND_IMAGES, SHOP},
+    store::{BRAND_IMAGES, FRONT_END, SHOP},
 };
 use http::{HeaderMap, HeaderValue, StatusCode};
-use serde_json::Value;
+use serde_json::{Value, json};
 use storefront_service::{
-    ProblemResponse, StrictJson,
+    ProblemResponse, Staff, StrictJson,
     database::{DatabaseArgs, Pool},
     invalid, merge_patch, parse_object, private,
 };
+use storefront_token::Permission;
 use storefront_types::{FieldError, Message, Problem};
 use texts::{clean, code};
 use uuid::Uuid;
+
+use crate::front_end::{Origins, OriginsPatch};
 
 /// All pages together. Every edge has them in memory.
 const MAX_BYTES: usize = 1024 * 1024;
@@ -47,7 +50,7 @@ const MAX_BLOCK_TEXT: usize = 2_000;
 #[derive(Clone, Debug, clap::Args)]
 pub struct SetShopArgs {
     /// JSON with the fields of PATCH /admin/v1/shop, and the URLs `icon` and `banner`. Missing fields
-    /// get their defaults
+    /// get their defaults, and missing lists of origins stay as they are
     pub file: PathBuf,
     #[command(flatten)]
     pub database: DatabaseArgs,
@@ -64,7 +67,9 @@ pub(crate) async fn show(
     let (version, shop) = read::<ShopProfile>(&mut sql, SHOP)
         .await
         .map_err(database_error)?;
-    let mut response = versioned(&shop.or_named(first_name.as_deref()), version);
+    let origins = Origins::read(&mut sql).await.map_err(database_error)?;
+    let shop = origins.beside(shop.or_named(first_name.as_deref()));
+    let mut response = versioned(&shop, version);
     if seller::store::count(&mut sql)
         .await
         .map_err(database_error)?
@@ -77,18 +82,27 @@ pub(crate) async fn show(
 }
 
 /// Changes the shop with a JSON merge patch. `{"pages": {"imprint": null}}` deletes a page.
+///
+/// `front_end_origins` and `script_origins` need the permission `api-keys`, and all other fields `content`.
 #[utoipa::path(patch, path = paths::SHOP, params(("If-Match" = String, Header, description = "The ETag of the shop", pattern = r#"^"[0-9]{1,18}"$"#)),
-    request_body(content = ShopProfile, content_type = "application/merge-patch+json"), extensions(("x-permission" = json!("content"))),
+    request_body(content = ShopProfile, content_type = "application/merge-patch+json"), extensions(("x-permission" = json!("any"))),
     responses((status = 200, body = ShopProfile), OutdatedVersion))]
 pub(crate) async fn change(
     State(pool): State<Pool>,
     State(first_name): State<Option<Arc<str>>>,
+    staff: Staff,
     headers: HeaderMap,
-    StrictJson(patch): StrictJson<Value, MAX_BYTES>,
+    StrictJson(mut patch): StrictJson<Value, MAX_BYTES>,
 ) -> axum::response::Result<Response> {
     if !patch.is_object() {
         return Err(invalid("body", "send an object with the fields to change").into());
     }
+    let origins = OriginsPatch::take(&mut patch).map_err(ProblemResponse::from)?;
+    let has_only_origins = !origins.is_empty() && patch == json!({});
+    staff.require(match has_only_origins {
+        true => Permission::ApiKeys,
+        false => Permission::Content,
+    })?;
     let mut sql = pool.begin().await.map_err(database_error)?;
     let (_, current) = read::<ShopProfile>(&mut sql, SHOP)
         .await
@@ -98,9 +112,11 @@ pub(crate) async fn change(
     let shop = parse(document).map_err(ProblemResponse::from)?;
     // This also checks that `current` is the version that the caller has seen.
     let (_, version) = write(&mut sql, SHOP, &headers, &shop).await?;
+    let origins = origins.apply(&mut sql, &staff).await?;
     notify(&mut sql).await.map_err(database_error)?;
     sql.commit().await.map_err(database_error)?;
-    Ok(versioned(&shop.or_named(first_name.as_deref()), version))
+    let shop = origins.beside(shop.or_named(first_name.as_deref()));
+    Ok(versioned(&shop, version))
 }
 
 /// Stores a picture for the home page, and returns its address. The body is a JPEG, PNG or WebP
@@ -131,7 +147,7 @@ pub async fn set(args: &SetShopArgs) -> anyhow::Result<()> {
         icon: image("icon")?,
         banner: image("banner")?,
     };
-    let shop = parse(document).map_err(|problem| {
+    let mistakes = |problem: Problem| {
         let wrong = problem
             .invalid_params
             .iter()
@@ -140,7 +156,9 @@ pub async fn set(args: &SetShopArgs) -> anyhow::Result<()> {
             "{shown} has mistakes. {}",
             wrong.collect::<Vec<_>>().join("; ")
         )
-    })?;
+    };
+    let origins = OriginsPatch::take(&mut document).map_err(mistakes)?;
+    let shop = parse(document).map_err(mistakes)?;
     let pool = database::pool(&args.database.url)?;
     database::migrate(&pool).await?;
     let mut sql = pool.begin().await?;
@@ -163,6 +181,15 @@ pub async fn set(args: &SetShopArgs) -> anyhow::Result<()> {
         .bind(sqlx::types::Json(&images))
         .execute(&mut *sql)
         .await?;
+    if !origins.is_empty() {
+        let merge = "insert into search_setting (name, content) values ($1, $2) on conflict (name)
+             do update set content = search_setting.content || excluded.content, version = search_setting.version + 1";
+        sqlx::query(merge)
+            .bind(FRONT_END)
+            .bind(sqlx::types::Json(&origins))
+            .execute(&mut *sql)
+            .await?;
+    }
     notify(&mut sql).await?;
     sql.commit().await?;
     if !deleted.is_empty() {
@@ -408,8 +435,6 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
-
     use super::*;
 
     #[test]

@@ -213,6 +213,7 @@ impl Indexer {
         if before.as_ref().is_some_and(|before| {
             before.state.shop != snapshot.state.shop
                 || before.state.brand_images != snapshot.state.brand_images
+                || before.state.front_end != snapshot.state.front_end
                 || before.state.price_rules != snapshot.state.price_rules
                 || before.state.sellers != snapshot.state.sellers
         }) {
@@ -357,6 +358,7 @@ impl Indexer {
                     settings.synonyms,
                     settings.shop,
                     settings.brand_images,
+                    settings.front_end,
                     settings.price_rules,
                 );
                 let new_sellers = writer.set_sellers(sellers);
@@ -478,9 +480,10 @@ impl Indexer {
         let synonyms = settings.synonyms.clone();
         let shop = settings.shop.clone();
         let images = settings.brand_images.clone();
+        let front_end = settings.front_end.clone();
         let price_rules = settings.price_rules.clone();
         self.with(writer, |writer| {
-            Ok(writer.set(synonyms, shop, images, price_rules))
+            Ok(writer.set(synonyms, shop, images, front_end, price_rules))
         })
         .await?;
         let mut next = load::after_number(&self.pool, &settings, number, CHANGES).await?;

@@ -77,6 +77,7 @@ pub fn routes() -> OpenApiRouter<Catalog> {
         .route(paths::SITEMAP, get(sitemap::chunk))
         .route(paths::REDIRECT, get(redirects::find))
         .route(paths::BRAND, get(brand))
+        .route(paths::FRONT_END, get(front_end))
         .route(PRICE_RULES, get(price_rules))
         .route(index::LIST, get(index::list))
         .route(index::FILE, get(index::file))
@@ -204,6 +205,14 @@ async fn brand(
         name.trim().clone_into(&mut brand.name);
     }
     Ok(cacheable_json(&headers, &brand, SHOP))
+}
+
+async fn front_end(
+    State(catalog): State<Catalog>,
+    headers: HeaderMap,
+) -> Result<Response, ProblemResponse> {
+    let settings = catalog.read(|snapshot, _| snapshot.state.front_end.clone());
+    Ok(cacheable_json(&headers, &settings.await?, SHOP))
 }
 
 /// Returns the current prices of SKUs. Internal.

@@ -7,6 +7,7 @@ mod brand;
 mod demo;
 mod export;
 mod idempotency;
+mod front_end;
 mod images;
 mod import;
 mod import_again;

@@ -7,7 +7,9 @@ use std::{
     time::Instant,
 };
 
-use catalog_api::{BrandImages, Rating, Redirect, ShopProfile, SitemapProduct, named_sku};
+use catalog_api::{
+    BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, named_sku,
+};
 use catalog_products::{extras::Extras, hash::key, seller::Sellers};
 use orders_api::PriceRules;
 use quick_cache::{Weighter, sync::Cache};
@@ -130,6 +132,8 @@ pub struct CommitState {
     pub shop: Arc<ShopProfile>,
     #[serde(default)]
     pub(crate) brand_images: BrandImages,
+    #[serde(default)]
+    pub(crate) front_end: FrontEndSettings,
     #[serde(default)]
     pub price_rules: Arc<PriceRules>,
     #[serde(default)]

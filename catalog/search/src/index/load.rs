@@ -2,13 +2,15 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use catalog_api::{Boosts, BrandImages, ProductState, Rating, Redirect, ShopProfile, Synonyms};
+use catalog_api::{
+    Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile, Synonyms,
+};
 use catalog_products::{
     extras,
     extras::Extras,
     record::{ProductRecord, category_path, slug},
     redirects, rules,
-    store::{BOOSTS, BRAND_IMAGES, PRICE_RULES, SHOP},
+    store::{BOOSTS, BRAND_IMAGES, FRONT_END, PRICE_RULES, SHOP},
 };
 use orders_api::PriceRules;
 use sqlx::{Row, postgres::PgRow, types::Json};
@@ -66,6 +68,7 @@ pub(super) struct Settings {
     pub(super) synonyms: HashMap<String, Vec<String>>,
     pub(super) shop: ShopProfile,
     pub(super) brand_images: BrandImages,
+    pub(super) front_end: FrontEndSettings,
     pub(super) price_rules: PriceRules,
     boosts: Boosts,
 }
@@ -83,6 +86,8 @@ pub(super) async fn settings(pool: &Pool) -> Result<Settings, sqlx::Error> {
             settings.shop = row.try_get::<Json<_>, _>("content")?.0;
         } else if name == BRAND_IMAGES {
             settings.brand_images = row.try_get::<Json<_>, _>("content")?.0;
+        } else if name == FRONT_END {
+            settings.front_end = row.try_get::<Json<_>, _>("content")?.0;
         } else if name == PRICE_RULES {
             settings.price_rules = row.try_get::<Json<_>, _>("content")?.0;
         } else if let Some(language) = name.strip_prefix("synonyms:") {

@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use catalog_api::{BrandImages, Redirect, ShopProfile};
+use catalog_api::{BrandImages, FrontEndSettings, Redirect, ShopProfile};
 use catalog_products::{hash::key, seller::Sellers};
 use orders_api::PriceRules;
 use storefront_types::ProductId;
@@ -132,11 +132,13 @@ impl Writer {
         synonyms: HashMap<String, Vec<String>>,
         shop: ShopProfile,
         brand_images: BrandImages,
+        front_end: FrontEndSettings,
         price_rules: PriceRules,
     ) -> bool {
         let changed = *self.state.synonyms != synonyms
             || *self.state.shop != shop
             || self.state.brand_images != brand_images
+            || self.state.front_end != front_end
             || *self.state.price_rules != price_rules;
         let sales = &self.state.price_rules.sales;
         if *sales != price_rules.sales && self.state.newest > 0 {
@@ -147,6 +149,7 @@ impl Writer {
             self.state.synonyms = synonyms.into();
             self.state.shop = shop.into();
             self.state.brand_images = brand_images;
+            self.state.front_end = front_end;
             self.state.price_rules = price_rules.into();
         }
         changed
