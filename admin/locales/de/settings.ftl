@@ -107,6 +107,18 @@ settings-show-form-for-newsletter = Newsletter-Formular am Ende jeder Seite anze
 settings-save-blocks = Blöcke speichern
 settings-addresses-for-newsletter = Newsletter-Adressen
 
+## front_end.html
+
+settings-front-end = Frontend
+settings-origins = Erlaubte Origins
+settings-front-end-origins = Origins Ihrer eigenen Frontends, einer je Zeile
+settings-front-end-origins-explained = Zum Beispiel https://www.shop.example. Ihre Seiten können Warenkorb und Kasse nutzen, und Kunden können nach der Zahlung dorthin zurückkehren.
+settings-script-origins = Origins von Skripten, einer je Zeile
+settings-script-origins-explained = Von hier kann Ihr Theme Skripte laden, etwa für Statistik oder Chat. Nennen Sie nur solche, denen Sie vertrauen: Ein Skript kann im Namen des Kunden handeln. Kasse, Anmeldung und Konto laden sie nie. Ein Tracker braucht meist eine Einwilligung.
+settings-front-end-key = Serverschlüssel
+settings-front-end-key-explained = Mit diesem Schlüssel gibt der Server Ihres Frontends die IP-Adresse jedes Kunden weiter, damit nicht alle ein Limit teilen. Ein neuer Schlüssel beendet den bisherigen sofort.
+settings-front-end-key-create = Neuen Schlüssel erstellen
+
 ## assistants.html
 
 settings-assistants = Assistenten

@@ -107,6 +107,18 @@ settings-show-form-for-newsletter = Show the newsletter signup in the footer
 settings-save-blocks = Save blocks
 settings-addresses-for-newsletter = Newsletter subscribers
 
+## front_end.html
+
+settings-front-end = Front end
+settings-origins = Allowed origins
+settings-front-end-origins = Origins of your own front ends, one per line
+settings-front-end-origins-explained = Such as https://www.shop.example. Their pages can use carts and the checkout, and shoppers can return there after they pay.
+settings-script-origins = Origins of scripts, one per line
+settings-script-origins-explained = Your theme can load scripts from these, for analytics or chat. List only those that you trust: a script can act as the shopper. Checkout, sign-in and account pages never load them. A tracker usually needs a consent banner.
+settings-front-end-key = Server key
+settings-front-end-key-explained = With this key, the server of your front end passes on each shopper’s IP address, so that shoppers do not share one rate limit. A new key ends the former one at once.
+settings-front-end-key-create = Create a new key
+
 ## assistants.html
 
 settings-assistants = Assistants

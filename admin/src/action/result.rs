@@ -55,6 +55,7 @@ impl Sender<'_> {
         Ok(Some(match segments[..] {
             ["staff"] if is_shown => page("secret.html", "invitation"),
             ["gift-cards"] if is_shown => page("secret.html", "card"),
+            ["shop", "front-end-key"] if is_shown => page("secret.html", "front-end"),
             ["api-keys"] if is_shown => page("secret.html", "key"),
             ["assistants", "platforms", _, "key"] if is_shown => page("secret.html", "platform"),
             ["webhooks"] | ["webhooks", _, "secret"] if is_shown => page("secret.html", "webhook"),

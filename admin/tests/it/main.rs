@@ -12,6 +12,7 @@ mod discounts;
 mod every_page;
 mod example;
 mod forms;
+mod front_end;
 mod fulfilment;
 mod german;
 mod goods;

@@ -16,6 +16,7 @@ mod far_regions;
 mod faults;
 mod flash_sale;
 mod foreign_objects;
+mod headless;
 mod jobs;
 mod large_exports;
 mod links;
