@@ -148,6 +148,10 @@ impl Features {
                 checkouts: checkouts.clone(),
                 orders: orders.clone(),
                 links: links.clone(),
+                return_origins: orders_checkout::ReturnOrigins::new(
+                    catalog.clone(),
+                    &args.shop_url,
+                ),
                 business: business.clone(),
             },
             history: History { sql: sql.clone() },

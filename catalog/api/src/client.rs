@@ -79,13 +79,16 @@ impl CatalogClient {
         }
     }
 
-    pub async fn front_end(&self, context: &CallContext) -> Result<FrontEndSettings, ClientError> {
+    /// `None` from an older catalog, which lacks the route.
+    pub async fn front_end(
+        &self,
+        context: &CallContext,
+    ) -> Result<Option<FrontEndSettings>, ClientError> {
         match self.get(context, paths::FRONT_END).await {
-            // An older catalog lacks the route.
             Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => {
-                Ok(FrontEndSettings::default())
+                Ok(None)
             }
-            settings => settings,
+            settings => settings.map(Some),
         }
     }
 

@@ -4,7 +4,7 @@ use orders_db::Connections;
 use orders_records::{OrderLinks, OrderStore};
 use orders_settings::BusinessStore;
 
-use crate::{checkout::Checkouts, session::Sessions};
+use crate::{checkout::Checkouts, return_urls::ReturnOrigins, session::Sessions};
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -14,5 +14,6 @@ pub struct App {
     pub checkouts: Checkouts,
     pub orders: OrderStore,
     pub links: OrderLinks,
+    pub return_origins: ReturnOrigins,
     pub business: BusinessStore,
 }

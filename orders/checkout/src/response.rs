@@ -35,7 +35,9 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         | NotBought::CartMoved
         | NotBought::PaidTooLate => "given_up",
         NotBought::ActionNeeded(_) | NotBought::PaymentPending => "payment_pending",
+        NotBought::RefusedUrl(problem) if problem.status >= 500 => "unavailable",
         NotBought::Unnamed
+        | NotBought::RefusedUrl(_)
         | NotBought::KeyReused
         | NotBought::EmptyCart
         | NotBought::TooLarge
@@ -182,6 +184,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         NotBought::EmptyCart => {
             problem(ProblemType::EmptyCart, "add something to the cart first".into()).into()
         }
+        NotBought::RefusedUrl(problem) => (*problem).into(),
         NotBought::Unnamed => {
             let detail = messages::unnamed_checkout();
             problem(ProblemType::MissingIdempotencyKey, detail).into()

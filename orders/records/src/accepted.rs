@@ -50,6 +50,17 @@ pub struct AcceptedOrder {
     /// `None` for an order that costs nothing, and in a shop without payments.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub payment: Option<PaymentChoice>,
+    /// Where the provider sends the shopper. `None` for the shop's own pages. The provider compares a
+    /// repeated request with the first, so the first checkout of a hold decides.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub return_urls: Option<ReturnUrls>,
+}
+
+/// Pages of the front end where a checkout began.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ReturnUrls {
+    pub return_url: Option<String>,
+    pub cancel_url: Option<String>,
 }
 
 /// How the shopper pays.
@@ -131,6 +142,7 @@ impl AcceptedOrder {
         other.key.clone_from(&self.key);
         other.placed_at_ms = self.placed_at_ms;
         other.wants_news = self.wants_news;
+        other.return_urls.clone_from(&self.return_urls);
         other.priced.language.clone_from(&self.priced.language);
         other.priced.names.clone_from(&self.priced.names);
         other.priced.time_zone.clone_from(&self.priced.time_zone);

@@ -42,7 +42,7 @@ pub mod testing;
 mod transitions;
 mod unpaid;
 
-pub use accepted::{AcceptedOrder, PaymentChoice};
+pub use accepted::{AcceptedOrder, PaymentChoice, ReturnUrls};
 pub use aggregate::{Credit, OrderAggregate, read as read_aggregate};
 pub use app::App;
 pub use batch_read::AnnotatedOrder;

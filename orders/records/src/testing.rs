@@ -73,5 +73,6 @@ pub fn accepted(shopper: u128, lines: &[(&str, u32, i64)]) -> AcceptedOrder {
         codes: Vec::new(),
         placed_at_ms: 1_000,
         payment: None,
+        return_urls: None,
     }
 }

@@ -60,6 +60,7 @@ mod refunds;
 mod registering;
 mod requests;
 mod restoring;
+mod return_urls;
 mod rewind;
 mod roles;
 mod running;

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
 use orders_records::NewOrder;
 use storefront_token::{Claims, Kind};
-use storefront_types::{CallContext, OrderId};
+use storefront_types::{CallContext, OrderId, Problem};
 
 use super::{
     ledger::{
@@ -113,6 +113,8 @@ pub enum NotBought {
     MixedCurrencies,
     TooLarge,
     EmptyCart,
+    /// A new payment may not return to the request's URLs.
+    RefusedUrl(Box<Problem>),
     /// The request names no cart.
     Unnamed,
     /// The key came first with another cart or other terms.

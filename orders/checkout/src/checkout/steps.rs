@@ -18,7 +18,7 @@ mod status;
 
 use inventory_api::Consistency;
 use orders_api::CheckoutRequest;
-use storefront_types::IdempotencyKey;
+use storefront_types::{IdempotencyKey, Problem};
 
 use self::{propose::Refusal, request::Asked};
 use super::{
@@ -26,7 +26,10 @@ use super::{
     ledger::purchase::Service,
     quoting::own_units::OwnUnits,
 };
-use crate::cart::{CartRecord, Hint, NO_CART, Owner, Units};
+use crate::{
+    cart::{CartRecord, Hint, NO_CART, Owner, Units},
+    return_urls::AllowedUrls,
+};
 
 /// An edge knows this instance's clock more exactly than this.
 const CONCURRENT_MS: i64 = 1_000;
@@ -40,6 +43,22 @@ impl Checkouts {
         request: CheckoutRequest,
     ) -> Outcome {
         let asked = Asked::new(&self, owner, key, request, None);
+        self.attempt(asked).await
+    }
+
+    /// Like [`Self::run`], for a front end with its own pages. They are no part of the terms.
+    pub(crate) async fn run_returning_to(
+        self,
+        owner: &Owner,
+        key: Option<IdempotencyKey>,
+        request: CheckoutRequest,
+        urls: Result<AllowedUrls, Problem>,
+    ) -> Outcome {
+        let mut asked = Asked::new(&self, owner, key, request, None);
+        match urls {
+            Ok(urls) => asked.urls = urls,
+            Err(problem) => asked.refused_url = Some(Box::new(problem)),
+        }
         self.attempt(asked).await
     }
 
@@ -108,6 +127,13 @@ impl Checkouts {
                 return self.answer(&asked, (cart, hint), purchase, None).await;
             }
             self.quotes.own = OwnUnits::new(&known.decision, Consistency::Local);
+            // The shopper may have paid, and the hold has its URLs.
+            if asked.repeats(&known) {
+                asked.refused_url = None;
+            }
+        }
+        if let Some(problem) = asked.refused_url.take() {
+            return Err(NotBought::RefusedUrl(problem));
         }
 
         let proposal = match hint {

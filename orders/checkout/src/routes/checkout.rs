@@ -1,14 +1,17 @@
 //! Checkouts.
 
+mod body;
+
 use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, header};
-use orders_api::{ASKED_AT_HEADER, CheckoutRequest, Order, RESPOND_ASYNC, WANTS_NEWS_HEADER};
+use orders_api::{ASKED_AT_HEADER, Order, RESPOND_ASYNC, WANTS_NEWS_HEADER};
 use orders_http::{client, idempotency_key};
 use storefront_service::{Context, ProblemResponse, StrictJson, invalid};
 use storefront_types::{IdempotencyKey, Problem};
 
+use self::body::CheckoutBody;
 use crate::{
     app::App,
     cart::Owner,
@@ -24,7 +27,7 @@ use crate::{
 /// `201`: PostgreSQL has the order. `202`: the shop has accepted the order and records it later.
 /// `402` with `next_action`: the shopper must confirm the payment; afterwards, repeat the same
 /// request. With `Prefer: respond-async`, a new order gets `202` without waiting for PostgreSQL.
-#[utoipa::path(post, tag = "checkout_routes", path = orders_api::paths::CHECKOUT, request_body = CheckoutRequest,
+#[utoipa::path(post, tag = "checkout_routes", path = orders_api::paths::CHECKOUT, request_body = CheckoutBody,
     params(("Idempotency-Key" = inline(Option<IdempotencyKey>), Header),
         ("Wants-News" = Option<bool>, Header,
             description = "`true` if the shopper asked for the newsletter. The order's e-mail address gets a link that confirms it.")),
@@ -35,13 +38,18 @@ pub(super) async fn checkout(
     State(app): State<Arc<App>>,
     Context(context): Context,
     headers: HeaderMap,
-    StrictJson(body): StrictJson<CheckoutRequest>,
+    StrictJson(mut body): StrictJson<CheckoutBody>,
 ) -> Result<Response, ProblemResponse> {
     let key = idempotency_key(&headers)?;
-    let body = checked(body)?;
+    let return_url = body.return_url.take();
+    let cancel_url = body.cancel_url.take();
+    let body = checked(body.into_terms())?;
     let wants_news = wants_news(&headers)?;
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
+    let origins = &app.return_origins;
+    let urls = origins.allow(&context, return_url.as_deref(), cancel_url.as_deref());
+    let urls = Box::pin(urls).await.map_err(|refusal| refusal.0);
     let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
     checkouts.services.network = client(&headers);
     checkouts.language = language(&headers);
@@ -52,7 +60,7 @@ pub(super) async fn checkout(
     let responds_async = prefers_async(&headers);
     checkouts.responds_async = responds_async;
     // The state of a checkout is large, and each wrapper would hold a copy.
-    let mut result = Box::pin(checkouts.run(&owner, key, body)).await;
+    let mut result = Box::pin(checkouts.run_returning_to(&owner, key, body, urls)).await;
     if let Ok(Bought::Placed(order) | Bought::Accepted(order)) = &mut result {
         order.link = app.links.link(order.id);
         // Such a client shows this answer as the confirmation.

@@ -202,12 +202,15 @@ impl LiveServices {
         let Some(payment) = payment else {
             return Authorisation::Unusable;
         };
+        let urls = order.return_urls.as_ref();
+        let return_url = urls.and_then(|urls| urls.return_url.clone());
+        let cancel_url = urls.and_then(|urls| urls.cancel_url.clone());
         let charge = Charge {
             order: id,
             amount,
             method: payment.method.clone(),
-            return_url: Some(self.return_url(id)),
-            cancel_url: Some(format!("{}/checkout", self.shop_url)),
+            return_url: return_url.or_else(|| Some(self.return_url(id))),
+            cancel_url: cancel_url.or_else(|| Some(format!("{}/checkout", self.shop_url))),
             page_until: self.page_until(order),
         };
         let authorisation = self.payments.authorise(&charge, is_first).await;

@@ -225,6 +225,7 @@ impl Checkouts {
             },
             codes: cart.entered_codes(),
             placed_at_ms: self.carts.clock.now_ms(),
+            return_urls: asked.urls.for_cart(asked.cart).filter(|_| needs_payment),
             payment,
         };
         order.fits().then_some(order).ok_or(NotBought::TooLarge)

@@ -1,10 +1,12 @@
 //! A checkout request as the inventory knows it, and its comparison with an earlier hold or sale.
 
-use inventory_api::{CartReservation, Checkout, CheckoutIntent, Terms};
+use inventory_api::{
+    CartReservation, Checkout, CheckoutDecision, CheckoutIntent, CheckoutOutcome, Terms,
+};
 use orders_api::{CheckoutRequest, Order, OrderStatus};
 use orders_records::AcceptedOrder;
 use serde::Serialize;
-use storefront_types::{IdempotencyKey, OrderId};
+use storefront_types::{IdempotencyKey, OrderId, Problem};
 use uuid::Uuid;
 
 use crate::{
@@ -13,6 +15,7 @@ use crate::{
         checkouts::Checkouts,
         quoting::quote_id::{QuoteId, hash, price_hash},
     },
+    return_urls::AllowedUrls,
 };
 
 /// The goods of a request that names no quote, and whose cart this region no longer has.
@@ -22,6 +25,9 @@ pub(super) struct Asked {
     pub(super) owner: Owner,
     pub(super) key: Option<IdempotencyKey>,
     pub(super) request: CheckoutRequest,
+    pub(super) urls: AllowedUrls,
+    /// Why the request can only continue an earlier checkout.
+    pub(super) refused_url: Option<Box<Problem>>,
     pub(super) quote: Option<QuoteId>,
     pub(super) at_ms: i64,
     /// The cart that the request means.
@@ -94,6 +100,8 @@ impl Asked {
             names_goods: goods.is_some(),
             seen: listed.map(|(units, _)| units),
             cart: NO_CART,
+            urls: AllowedUrls::default(),
+            refused_url: None,
             owner: owner.clone(),
             key,
             quote,
@@ -180,6 +188,13 @@ impl Asked {
             (false, true) => Some(Difference::KeyReused),
             (false, false) => Some(Difference::OtherTerms),
         }
+    }
+
+    /// Returns whether the inventory has a hold or a sale with the request's terms.
+    pub(super) fn repeats(&self, known: &CheckoutOutcome) -> bool {
+        matches!(&known.decision, CheckoutDecision::Found(found)
+            if (found.is_held() || found.is_sold())
+                && self.difference(known.key_terms, found, None).is_none())
     }
 
     fn fits_memo(&self, order: &AcceptedOrder) -> bool {
