@@ -16,7 +16,7 @@ const prepare = async (prefix) => {
   prepared.add(prefix);
   const cache = await caches.open("offline");
   const answer = await fetch(prefix + OFFLINE);
-  const files = (await answer.clone().text()).match(/\/assets\/[^"]+/g) || [];
+  const files = (await answer.clone().text()).match(/(?<=")\/assets\/[^"]+/g) || [];
   await Promise.all([cache.put(prefix + OFFLINE, answer), cache.addAll([...new Set(files)])]);
 };
 self.addEventListener("install", (event) => {

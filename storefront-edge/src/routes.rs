@@ -12,6 +12,7 @@ use storefront_edge_agents::{self as agents, Transport};
 use storefront_edge_api as api;
 use storefront_edge_gateway::{
     AdmissionControl, admit,
+    front_end::KEY_HEADER,
     prefetch_store::{PrefetchStore, with_prefetched},
     region_health,
     session::{PageCalls, with_session},
@@ -58,6 +59,11 @@ impl Front {
     fn dashboard_for<B>(&self, request: &Request<B>) -> Option<&Dashboard> {
         self.dashboard.as_ref().filter(|at| at.serves(request))
     }
+
+    /// The routes refuse such a request, even if the cache has its response.
+    fn is_wrong_key(&self, key: Option<&[u8]>) -> bool {
+        key.is_some_and(|key| self.shop.front_ends.check_key(key).is_err())
+    }
 }
 
 impl Handler for Front {
@@ -68,6 +74,7 @@ impl Handler for Front {
             .dashboard
             .as_ref()
             .is_some_and(|at| at.has_host(request.host))
+            || self.is_wrong_key(request.header(KEY_HEADER))
         {
             return None;
         }
@@ -80,7 +87,8 @@ impl Handler for Front {
             else {
                 return None;
             };
-            let body = hit.write(request.texts("accept-encoding"), head).clone();
+            let encodings = request.texts("accept-encoding");
+            let body = pages::write_data_hit(request.target, &hit, encodings, head);
             let headers = [
                 &b"x-content-type-options: nosniff\r\nx-edge-region: "[..],
                 self.region.as_bytes(),
@@ -115,7 +123,8 @@ impl Handler for Front {
     }
 
     fn cached<B>(&self, request: &Request<B>) -> Option<Response<ResponseBody>> {
-        if self.dashboard_for(request).is_some() {
+        let key = request.headers().get(KEY_HEADER).map(HeaderValue::as_bytes);
+        if self.dashboard_for(request).is_some() || self.is_wrong_key(key) {
             return None;
         }
         let method = request.method();
@@ -127,6 +136,7 @@ impl Handler for Front {
                 .catalog
                 .cache
                 .hit(method, request.uri(), headers)?;
+            pages::set_data_headers(target, &mut response);
             response
                 .headers_mut()
                 .insert(X_EDGE_REGION, self.region.clone());
@@ -230,6 +240,7 @@ fn router(shop: Shop, admission: AdmissionControl, prefetched: PrefetchStore) ->
             with_session,
         ));
     let health = get(region_health::respond).with_state(shop.services.clone());
+    let front_ends = shop.front_ends.clone();
     let routes = pages::with_redirects(pages::public(), &shop)
         .merge(api::public())
         .merge(agents::routes())
@@ -239,6 +250,7 @@ fn router(shop: Shop, admission: AdmissionControl, prefetched: PrefetchStore) ->
     let admission = Arc::new(admission);
     with_request_context(routes)
         .layer(middleware::from_fn_with_state(admission, admit))
+        .layer(middleware::from_fn_with_state(front_ends, api::cors))
         // Never shed: DNS would move the crowd of an overloaded region to the next one.
         .route(region_health::PATH, health)
 }

@@ -152,6 +152,7 @@ pub async fn run(
         sessions,
         accounts: accounts.clone(),
         assistants,
+        front_ends: Arc::default(),
         attempt_limiter,
         notifications,
         personal_catalog,
@@ -173,7 +174,8 @@ pub async fn run(
     };
     let readiness = Readiness::new(&["catalog"]);
     let admission = AdmissionControl::new(&config.region, &config.protect)
-        .of_shop(shop.sessions.clone(), shop.assistants.clone());
+        .of_shop(shop.sessions.clone(), shop.assistants.clone())
+        .with_front_ends(shop.front_ends.clone());
     let mut jobs = Jobs::new(&readiness);
     let others = [&config.accounts, &config.notifications, &config.catalog];
     jobs.start(

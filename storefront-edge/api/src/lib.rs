@@ -1,6 +1,7 @@
 //! The public JSON API: forwards the routes that the services document, and merges their OpenAPI
 //! documents.
 
+mod cors;
 mod documented;
 mod handlers;
 mod openapi;
@@ -14,11 +15,14 @@ use catalog_api::paths as catalog_paths;
 use orders_api::paths;
 use storefront_edge_pages::{self as pages, Shop};
 
+pub use cors::cors;
 use documented::{Route, Service};
 pub use openapi::openapi;
 
 /// Routes whose responses are the same for all shoppers.
 pub fn public() -> Router<Shop> {
+    // Otherwise, the first request would wait while the edge parses the documents.
+    std::sync::LazyLock::force(&cors::SHARED);
     forwarded(|route| route.is_shared).route("/openapi.json", get(|| async { Json(openapi()) }))
 }
 

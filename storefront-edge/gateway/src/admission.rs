@@ -38,7 +38,11 @@ use storefront_service::{
 };
 use storefront_types::{Problem, ProblemType, Region};
 
-use crate::{assistants::Assistants, session::Sessions};
+use crate::{
+    assistants::Assistants,
+    front_end::{FrontEnds, KEY_HEADER},
+    session::Sessions,
+};
 use pseudonym::Pseudonyms;
 
 /// The edge always accepts this many requests at the same time. With fewer, a processor could be
@@ -58,6 +62,10 @@ const IDLE_LAG_INTERVAL: Duration = Duration::from_millis(50);
 const RATE_LIMIT: HeaderName = HeaderName::from_static("ratelimit");
 const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
 
+/// Marks a request that came with the server key.
+#[derive(Clone, Copy)]
+struct FromFrontEnd;
+
 #[derive(Clone)]
 pub struct AdmissionControl {
     region: HeaderValue,
@@ -67,6 +75,7 @@ pub struct AdmissionControl {
     /// Only for the edge of a shop.
     shop: Option<(Pseudonyms, Arc<Sessions>)>,
     assistants: Option<Arc<Assistants>>,
+    front_ends: Option<Arc<FrontEnds>>,
     client_limiter: Arc<ClientLimiter>,
     uploads: Arc<Clients>,
     /// Requests for pages that are in flight.
@@ -96,6 +105,7 @@ impl AdmissionControl {
             has_warned: Arc::default(),
             shop: None,
             assistants: None,
+            front_ends: None,
             client_limiter: Arc::new(args.client_limiter()),
             uploads: Clients::new(args.trusted_proxies.clone(), args.max_uploads_per_client),
             readers: Clients::new(args.trusted_proxies.clone(), args.max_requests),
@@ -114,6 +124,26 @@ impl AdmissionControl {
             assistants: Some(assistants),
             ..self
         }
+    }
+
+    /// Lets a caller with the server key name the client.
+    #[must_use]
+    pub fn with_front_ends(self, front_ends: Arc<FrontEnds>) -> Self {
+        Self {
+            front_ends: Some(front_ends),
+            ..self
+        }
+    }
+
+    /// No service gets the key.
+    fn take_key(&self, request: &mut Request) -> Result<(), Problem> {
+        if let Some(front_ends) = &self.front_ends
+            && let Some(key) = request.headers_mut().remove(KEY_HEADER)
+        {
+            front_ends.check_key(key.as_bytes())?;
+            request.extensions_mut().insert(FromFrontEnd);
+        }
+        Ok(())
     }
 
     fn sender(&self, client: Client, request: &Request) -> Sender {
@@ -135,6 +165,13 @@ impl AdmissionControl {
             .extensions()
             .get::<Peer>()
             .map_or(IpAddr::V4(Ipv4Addr::UNSPECIFIED), |peer| peer.address.ip());
+        if request.extensions().get::<FromFrontEnd>().is_some() {
+            // The front end may itself reach the edge through the shop's proxies.
+            let caller = client_address::client(peer, request.headers(), &self.proxies);
+            let mut trusted = self.proxies.to_vec();
+            trusted.extend(caller.to_string().parse::<Network>().ok());
+            return client_address::client(peer, request.headers(), &trusted);
+        }
         if request.headers().contains_key("x-forwarded-for")
             && client_address::is_internal(peer)
             && !client_address::is_trusted(peer, &self.proxies)
@@ -221,6 +258,9 @@ impl AdmissionControl {
         let Some(_permit) = permits.enter(class) else {
             return Self::overloaded(class);
         };
+        if let Err(problem) = self.take_key(&mut request) {
+            return ProblemResponse(problem).into_response();
+        }
         let address = self.client(&request);
         let assistants = self.assistants.as_ref();
         let platform = assistants.and_then(|known| known.sender_of(request.headers()));

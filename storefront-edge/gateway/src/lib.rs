@@ -8,6 +8,7 @@ mod body;
 pub mod checkout;
 pub mod cookies;
 pub mod drafts;
+pub mod front_end;
 pub mod origin;
 pub mod prefetch_store;
 pub mod region_health;

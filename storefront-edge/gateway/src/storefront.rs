@@ -16,8 +16,8 @@ use storefront_types::{CallContext, Problem, ProblemType, Region};
 use tokio_util::task::TaskTracker;
 
 use crate::{
-    accounts::Accounts, assistants::Assistants, origin::Catalog, session::Sessions,
-    stock::LiveStock, visits::Visits,
+    accounts::Accounts, assistants::Assistants, front_end::FrontEnds, origin::Catalog,
+    session::Sessions, stock::LiveStock, visits::Visits,
 };
 
 /// Longest wait for carts, accounts and history.
@@ -32,6 +32,7 @@ pub struct Storefront {
     pub sessions: Arc<Sessions>,
     pub accounts: Arc<Accounts>,
     pub assistants: Arc<Assistants>,
+    pub front_ends: Arc<FrontEnds>,
     pub attempt_limiter: Arc<AttemptLimiter>,
     pub notifications: Service,
     /// The catalogs, for requests that the cache must not see: reviews and recommendations for one

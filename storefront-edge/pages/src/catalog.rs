@@ -4,6 +4,7 @@ mod blocks;
 pub(crate) mod catalog_feed;
 pub(crate) mod catalog_pages;
 mod choice;
+pub(crate) mod data_headers;
 mod delivery_page;
 pub(crate) mod fragments;
 pub(crate) mod goods;

@@ -10,27 +10,56 @@ use percent_encoding::{CONTROLS, utf8_percent_encode};
 use storefront_types::{Problem, ProblemType};
 
 use crate::{
-    Shop, security,
+    Shop, policy, security,
     site::{Visit, local},
 };
 
-fn guarded(mut response: Response) -> Response {
-    security::guard_private(response.headers_mut());
+fn guarded(mut response: Response, policy: HeaderValue) -> Response {
+    security::guard_private(response.headers_mut(), policy);
     response
 }
 
 /// A page for one shopper.
 pub(crate) fn private(shop: &Shop, status: StatusCode, template: &str, content: Value) -> Response {
+    private_page(shop, status, template, content, policy::is_sensitive)
+}
+
+/// The page after a purchase. Unlike the order's page later on, it may load the merchant's tracker.
+pub(crate) fn confirmation(
+    shop: &Shop,
+    status: StatusCode,
+    template: &str,
+    content: Value,
+) -> Response {
+    private_page(shop, status, template, content, policy::has_secret)
+}
+
+fn private_page(
+    shop: &Shop,
+    status: StatusCode,
+    template: &str,
+    content: Value,
+    is_sensitive: fn(&str) -> bool,
+) -> Response {
     let site = &shop.pages.site;
     let mut visit = Visit::current(site);
     if !status.is_success() {
         // The links to other languages lead to a page that works.
         "/".clone_into(&mut visit.path);
     }
-    match site.render(&visit, template, content, None) {
-        Ok(text) => guarded((status, Html(text)).into_response()),
-        Err(error) => failed(&error),
+    let is_sensitive = is_sensitive(&visit.target);
+    let content = context! { is_sensitive, ..content };
+    let page = match site.render(&visit, template, content, None) {
+        Ok(text) => (status, Html(text)).into_response(),
+        Err(error) => return failed(&error),
+    };
+    let mut page = guarded(page, site.brand().policy.of(is_sensitive));
+    if policy::has_secret(&visit.target) {
+        // Scripts of the next page would find the URL in `document.referrer`.
+        let origin = HeaderValue::from_static("strict-origin");
+        page.headers_mut().insert(header::REFERRER_POLICY, origin);
     }
+    page
 }
 
 pub(crate) fn failed(error: &(dyn std::error::Error + 'static)) -> Response {
@@ -104,7 +133,7 @@ pub(crate) fn moved(path: &str) -> Response {
 pub(crate) fn redirect(status: StatusCode, url: &str) -> Response {
     // A header takes only ASCII, and a handle can have any letter.
     let url = utf8_percent_encode(url, CONTROLS).to_string();
-    let mut response = guarded(Redirect::to(&url).into_response());
+    let mut response = guarded(Redirect::to(&url).into_response(), policy::strict());
     *response.status_mut() = status;
     response
 }

@@ -4,6 +4,7 @@
 //! pages of a shopper.
 
 mod account;
+mod analytics;
 mod autosave;
 mod billing_form;
 mod buying;
@@ -13,6 +14,7 @@ mod cost;
 mod forms;
 mod html;
 mod page_calls;
+mod policy;
 mod redirects;
 mod security;
 mod shopify_links;
@@ -29,8 +31,12 @@ use storefront_edge_gateway::storefront::Storefront;
 pub use account::sign_in_pages::prefetch_after_passkey;
 pub use buying::voice::ShopVoice;
 pub use catalog::{
-    catalog_data, catalog_feed::follow as follow_purges, page_cache::PageCache,
-    site_files::url as shop_url, stock_stream::__path_stream,
+    catalog_data,
+    catalog_feed::follow as follow_purges,
+    data_headers::{set_data_headers, write_data_hit},
+    page_cache::PageCache,
+    site_files::url as shop_url,
+    stock_stream::{__path_stream, PATH as STOCK_STREAM_PATH},
 };
 pub use html::{prefers_page, problem_as_page};
 pub use page_calls::of as calls_of_page;

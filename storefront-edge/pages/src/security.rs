@@ -15,9 +15,6 @@ use storefront_types::{Problem, ProblemType, Region};
 
 use crate::view::View;
 
-/// Only the shop's own scripts run. Images and videos may come from merchants' own servers.
-const POLICY: &str = "default-src 'none'; script-src 'self'; connect-src 'self'; style-src 'self'; img-src 'self' https: data:; media-src 'self' https:; manifest-src 'self'; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
-
 /// All pages have these headers. They switch off functions of browsers that the shop does not use.
 const ALWAYS: [(HeaderName, &str); 6] = [
     (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
@@ -42,7 +39,7 @@ const ALWAYS: [(HeaderName, &str); 6] = [
 const PRODUCT_CACHE: &str = "public, max-age=1";
 
 /// Lists show only whether a product is available.
-const LIST_CACHE: &str = "public, max-age=5";
+pub(crate) const LIST_CACHE: &str = "public, max-age=5";
 
 fn set(headers: &mut HeaderMap, values: impl IntoIterator<Item = (HeaderName, &'static str)>) {
     for (name, value) in values {
@@ -51,7 +48,7 @@ fn set(headers: &mut HeaderMap, values: impl IntoIterator<Item = (HeaderName, &'
 }
 
 /// Headers of a page that is the same for all shoppers.
-pub(crate) fn page_headers(view: &View, region: &Region) -> HeaderMap {
+pub(crate) fn page_headers(view: &View, region: &Region, policy: HeaderValue) -> HeaderMap {
     let mut headers = HeaderMap::new();
     let (media_type, cache) = match view {
         View::ProductJson => ("application/json", PRODUCT_CACHE),
@@ -76,20 +73,26 @@ pub(crate) fn page_headers(view: &View, region: &Region) -> HeaderMap {
         headers.insert("x-edge-region", region);
     }
     match view {
-        View::ProductJson => set(&mut headers, [(header::X_CONTENT_TYPE_OPTIONS, "nosniff")]),
-        _ => guard(&mut headers),
+        View::ProductJson => set(
+            &mut headers,
+            [
+                (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
+                (header::ACCESS_CONTROL_ALLOW_ORIGIN, "*"),
+            ],
+        ),
+        _ => guard(&mut headers, policy),
     }
     headers
 }
 
-fn guard(headers: &mut HeaderMap) {
+fn guard(headers: &mut HeaderMap, policy: HeaderValue) {
     set(headers, ALWAYS);
-    set(headers, [(header::CONTENT_SECURITY_POLICY, POLICY)]);
+    headers.insert(header::CONTENT_SECURITY_POLICY, policy);
 }
 
 /// Headers of a page for one shopper.
-pub(crate) fn guard_private(headers: &mut HeaderMap) {
-    guard(headers);
+pub(crate) fn guard_private(headers: &mut HeaderMap, policy: HeaderValue) {
+    guard(headers, policy);
     set(headers, [(header::CACHE_CONTROL, "private, no-store")]);
 }
 

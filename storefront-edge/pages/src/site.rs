@@ -22,6 +22,7 @@ use tokio::sync::Notify;
 use crate::{
     Shop,
     categories::LastCategories,
+    policy::Policy,
     theme::{assets, compressed::Compressed, loader::Theme, texts::Phrases},
     view::{self, Language, split},
 };
@@ -34,13 +35,15 @@ pub(crate) struct Brand {
     pub(crate) profile: ShopProfile,
     pub(crate) images: BrandImages,
     price_rules: PriceRules,
+    script_origins: Vec<String>,
+    pub(crate) policy: Policy,
     pub(crate) style: String,
     pub(crate) compressed_style: Compressed,
     pub(crate) style_path: String,
 }
 
 pub struct Site {
-    theme: Theme,
+    pub(crate) theme: Theme,
     /// Such as `https://shop.example`. Empty if the operator has not set it.
     pub(crate) url: String,
     /// The name of the shop until staff choose one.
@@ -79,7 +82,14 @@ impl Site {
     pub fn new(theme: Theme, url: Option<&str>, first_name: Option<&str>) -> Self {
         let profile = ShopProfile::default().or_named(first_name);
         let images = BrandImages::default();
-        let brand = Brand::new(&theme, profile, images, PriceRules::default(), Bytes::new());
+        let brand = Brand::new(
+            &theme,
+            profile,
+            images,
+            PriceRules::default(),
+            Vec::new(),
+            Bytes::new(),
+        );
         let brand = Arc::new(brand);
         let url = url.unwrap_or_default().trim_end_matches('/').to_owned();
         Self {
@@ -116,11 +126,21 @@ impl Site {
         self.theme.phrases(language)
     }
 
-    fn put(&self, source: Bytes, images: BrandImages, mut price_rules: PriceRules) {
+    fn put(
+        &self,
+        source: Bytes,
+        images: BrandImages,
+        mut price_rules: PriceRules,
+        script_origins: Vec<String>,
+    ) {
         // The catalog applies them.
         price_rules.sales.clear();
         let brand = self.brand();
-        if brand.source == source && brand.images == images && brand.price_rules == price_rules {
+        if brand.source == source
+            && brand.images == images
+            && brand.price_rules == price_rules
+            && brand.script_origins == script_origins
+        {
             return;
         }
         match serde_json::from_slice::<ShopProfile>(&source) {
@@ -134,6 +154,7 @@ impl Site {
                     profile,
                     images,
                     price_rules,
+                    script_origins,
                     source,
                 ));
                 *self.brand.write().unwrap_or_else(PoisonError::into_inner) = brand;
@@ -268,6 +289,7 @@ impl Brand {
         profile: ShopProfile,
         images: BrandImages,
         price_rules: PriceRules,
+        script_origins: Vec<String>,
         source: Bytes,
     ) -> Self {
         let style = theme.style.clone()
@@ -285,6 +307,8 @@ impl Brand {
             profile,
             images,
             price_rules,
+            policy: Policy::new(&script_origins),
+            script_origins,
             style,
             compressed_style: Compressed::new(),
             style_path,
@@ -305,13 +329,16 @@ pub async fn follow(shop: Shop, job: Job) {
         let profile = read_from_catalog(&shop, paths::SHOP).await;
         let rules = read_from_catalog(&shop, orders_api::paths::PRICE_RULES).await;
         let brand = read_from_catalog(&shop, paths::BRAND).await;
-        match (profile, rules, brand) {
-            (Some(Some(profile)), Some(rules), Some(brand)) => {
-                // A catalog of an older version has neither.
+        let front_end = read_from_catalog(&shop, paths::FRONT_END).await;
+        match (profile, rules, brand, front_end) {
+            (Some(Some(profile)), Some(rules), Some(brand), Some(front_end)) => {
+                // A catalog of an older version has only the profile.
+                let front_end = front_end.and_then(|json| serde_json::from_slice(&json).ok());
+                let script_origins = shop.front_ends.update(front_end).script_origins;
                 let brand = brand.and_then(|brand| serde_json::from_slice::<Branding>(&brand).ok());
                 let images = brand.unwrap_or_default().images;
                 let rules = rules.and_then(|rules| serde_json::from_slice(&rules).ok());
-                site.put(profile, images, rules.unwrap_or_default());
+                site.put(profile, images, rules.unwrap_or_default(), script_origins);
                 job.succeeded();
                 job.pause_until(REFRESH, site.outdated.notified()).await;
             }

@@ -5,6 +5,7 @@ pub(crate) mod assets;
 mod carrier;
 pub(crate) mod compressed;
 pub(crate) mod loader;
+mod own_assets;
 mod swatch;
 pub(crate) mod templates;
 pub(crate) mod texts;

@@ -493,6 +493,9 @@ async fn a_shopper_pays_at_the_provider_and_comes_back_to_the_order() {
     assert_eq!(paid.location(), format!("/orders/{CART}"));
     assert_eq!(guest.last(), first, "another checkout was sent");
     assert_eq!(guest.get("/checkout/return").await.location(), "/checkout");
+    let stranger = Client::new(&guest.base);
+    let elsewhere = stranger.get(&format!("/checkout/return?cart={CART}")).await;
+    elsewhere.expect(200).has("If you have paid");
 }
 
 #[tokio::test(flavor = "multi_thread")]

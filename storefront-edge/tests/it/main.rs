@@ -3,12 +3,14 @@
 #![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
 
 mod addresses;
+mod analytics;
 mod attempt_limits;
 mod autosave;
 mod browser;
 mod buying;
 mod caching;
 mod catalogs;
+mod cdn;
 mod checkouts;
 mod codes;
 mod conformance;
@@ -16,6 +18,7 @@ mod filled_carts;
 mod filling;
 mod forms;
 mod fragments;
+mod front_ends;
 mod https_origin;
 mod inventory;
 mod limits;

@@ -38,6 +38,7 @@ pub(crate) struct Catalog {
     pub(crate) title: Arc<Mutex<String>>,
     pub(crate) profile: Arc<Mutex<Value>>,
     pub(crate) brand_images: Arc<Mutex<Value>>,
+    pub(crate) front_end: Arc<Mutex<Value>>,
     /// Targets by their paths.
     pub(crate) redirects: Arc<Mutex<HashMap<&'static str, &'static str>>>,
     /// How the shop gets the lamps.
@@ -104,6 +105,10 @@ async fn own_review() -> impl IntoResponse {
 /// The shop's profile, which tests can change.
 async fn brand(State(catalog): State<Catalog>) -> Json<serde_json::Value> {
     Json(json!({"images": *catalog.brand_images.lock().unwrap()}))
+}
+
+async fn front_end(State(catalog): State<Catalog>) -> Json<Value> {
+    Json(catalog.front_end.lock().unwrap().clone())
 }
 
 async fn profile(State(catalog): State<Catalog>) -> Response {
@@ -186,6 +191,7 @@ impl Shop {
             title: Arc::new(Mutex::new("Lamp".to_owned())),
             profile: Arc::new(Mutex::new(json!({"name": "Common Goods"}))),
             brand_images: Arc::new(Mutex::new(json!({}))),
+            front_end: Arc::new(Mutex::new(json!({}))),
             redirects: Arc::default(),
             supply: Arc::new(Mutex::new("counted")),
             changes: tokio::sync::broadcast::Sender::new(16),
@@ -196,6 +202,7 @@ impl Shop {
             .route("/v1/products/{name}/review", get(own_review))
             .route("/v1/shop", get(profile))
             .route("/internal/v1/brand", get(brand))
+            .route(catalog_api::paths::FRONT_END, get(front_end))
             .route("/internal/v1/redirect", get(redirect))
             .route("/v1/changes", get(changes))
             .route("/v1/categories", get(categories))

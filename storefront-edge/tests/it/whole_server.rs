@@ -38,7 +38,10 @@ async fn supports_options_for_the_whole_server_and_refuses_connect_and_trace() {
         path.starts_with("/v1/changes")
             || matches!(
                 path,
-                "/v1/shop" | "/internal/v1/brand" | orders_api::paths::PRICE_RULES
+                "/v1/shop"
+                    | "/internal/v1/brand"
+                    | catalog_api::paths::FRONT_END
+                    | orders_api::paths::PRICE_RULES
             )
     };
     assert_eq!(

@@ -17,6 +17,7 @@ use time::Duration;
 
 use crate::{
     Shop,
+    analytics::Event,
     catalog::{
         catalog_pages,
         fragments::Deadline,
@@ -60,6 +61,8 @@ pub(super) struct Feedback {
     pub(super) changes: Vec<CartChange>,
     /// The reason and the title of each product that the cart did not take from an earlier order.
     pub(super) not_added: Vec<(Text, String)>,
+    /// The SKU and the units that the cart has just taken.
+    added: Option<(String, u32)>,
 }
 
 /// Whose unpaid orders have the units that a checkout could not buy.
@@ -160,6 +163,16 @@ pub(super) async fn cart_page(
     show(shop, context, headers, feedback, Layout::Page).await
 }
 
+fn events(cart: &Cart, goods: &Goods, added: Option<(String, u32)>) -> Vec<Event> {
+    let names = |sku: &Sku| goods::names(goods, sku);
+    let added = added.and_then(|(sku, units)| {
+        let line = cart.lines.iter().find(|line| line.sku.as_str() == sku)?;
+        Event::add_to_cart(line, units, &names)
+    });
+    let checkout = Event::begin_checkout(cart, &names);
+    added.into_iter().chain(checkout).collect()
+}
+
 async fn show(
     shop: &Shop,
     context: &CallContext,
@@ -186,8 +199,9 @@ async fn show(
                 Layout::Page => "cart.html",
                 Layout::Side => "small_cart.html",
             };
+            let analytics = events(&cart, &goods, feedback.added);
             let content = context! {
-                short => Serde(feedback.short), held => Serde(feedback.held), refused_code => Serde(feedback.refused_code), related => Serde(&related),
+                analytics => Serde(analytics), short => Serde(feedback.short), held => Serde(feedback.held), refused_code => Serde(feedback.refused_code), related => Serde(&related),
                 not_added => Serde(feedback.not_added), ..content(&cart, &goods)
             };
             with_count(
@@ -289,6 +303,10 @@ async fn change(shop: &Shop, context: &CallContext, request: Request, path: &str
         match send(shop, context, &headers, &form, path).await {
             Ok(cart) if layout == Layout::Page => {
                 return with_count(html::see_other("/cart"), units(&cart));
+            }
+            Ok(_) if path == paths::CART_ADD => {
+                let units = form.quantity.trim().parse().ok();
+                feedback.added = units.map(|units| (form.sku.clone(), units));
             }
             Ok(_) => {}
             Err(problem) => {

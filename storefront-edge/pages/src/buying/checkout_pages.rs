@@ -489,9 +489,14 @@ fn quote_of(problem: &Problem, form: &CheckoutForm) -> Option<CheckoutQuote> {
 pub(super) async fn return_from_payment(
     State(shop): State<Shop>,
     Context(context): Context,
+    RawQuery(query): RawQuery,
     headers: HeaderMap,
 ) -> Response {
     let Some(form) = CheckoutForm::from_cookie(&headers) else {
+        // The checkout began in another browser, or in a front end that gave no `return_url`.
+        if query.is_some_and(|query| query.starts_with("cart=")) {
+            return html::private(&shop, StatusCode::OK, "payment-unknown.html", context! {});
+        }
         return html::see_other("/checkout");
     };
     // An account with another address does not get the guest's order, so it would buy a second one.

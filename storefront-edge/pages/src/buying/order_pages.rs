@@ -31,7 +31,8 @@ use super::{
     receipt,
 };
 use crate::{
-    Shop, account::imported_orders, catalog::goods, forms, html, theme::texts::Text, view,
+    Shop, account::imported_orders, analytics::Event, catalog::goods, forms, html,
+    theme::texts::Text, view,
 };
 
 /// The browser forgets the proof after 30 days, like the session. The link in the mail still works.
@@ -322,11 +323,17 @@ async fn show(
         StatusCode::OK
     };
     let note = note.or(is_too_late.then_some(Text("order-too-late")));
+    let purchase = Event::purchase(order, &|sku| goods::names(&goods, sku));
+    let purchase = purchase.filter(|_| is_just_bought);
     let content = context! {
+        analytics => Serde(purchase.as_slice()),
         order => Serde(order), goods => Serde(&goods), note => Serde(note), link => Serde(link), query => link.query(),
         returnable => Serde(returnable(order)), credits => Serde(credits(order, refunds)), reason, sent_to,
     };
-    let mut page = html::private(shop, status, "order.html", content);
+    let mut page = match is_just_bought {
+        true => html::confirmation(shop, status, "order.html", content),
+        false => html::private(shop, status, "order.html", content),
+    };
     let is_recent = OffsetDateTime::now_utc() - order.placed_at < receipt::JUST_BOUGHT;
     if (is_just_bought || is_recent) && awaits_digital_goods(order, &goods) {
         page.headers_mut().insert(header::REFRESH, SOON_S);

@@ -23,6 +23,7 @@ use storefront_types::{CallContext, Problem, ProblemType};
 use time::OffsetDateTime;
 
 use super::{
+    data_headers::set_data_headers,
     fragments::{Fragment, Fragments},
     page_cache::{Page, PageCache, Rendered},
     render::{self, Aisle, Content, Extras, RenderError},
@@ -30,7 +31,7 @@ use super::{
     source::Source,
 };
 use crate::{
-    Shop, html, security, shopify_links,
+    Shop, html, policy, security, shopify_links,
     site::Visit,
     theme::templates::SMALL_PRICE,
     view::{self, PageRequest, View, split},
@@ -49,12 +50,13 @@ const REVIEWS: u32 = 5;
 /// Products on a seller's page. A link leads to all of them.
 const SELLER_GOODS: u32 = 8;
 
-/// Serves lists of products, categories and images as the catalog sends them.
+/// Serves lists of products, categories and images.
 pub(crate) async fn data(
     State(shop): State<Shop>,
     Context(context): Context,
     request: Request,
 ) -> Response {
+    let uri = request.uri().clone();
     let mut answer = shop
         .catalog
         .through_cache(&context, request)
@@ -62,6 +64,7 @@ pub(crate) async fn data(
         .map(Body::from);
     // The context layer adds the id of this request.
     answer.headers_mut().remove("x-request-id");
+    set_data_headers(uri.path(), &mut answer);
     answer
 }
 
@@ -458,7 +461,8 @@ impl PageCache {
         } else {
             HIT
         };
-        let mut headers = security::page_headers(view, &self.region);
+        let policy = brand.policy.of(policy::is_sensitive(key));
+        let mut headers = security::page_headers(view, &self.region, policy);
         if let (View::ProductJson, Source::Stored(stored)) = (view, &source)
             && let Some(media_type) = stored.headers.get(header::CONTENT_TYPE)
         {

@@ -41,6 +41,12 @@ pub(crate) struct Good {
 /// By SKU; those that the catalog does not know are left out.
 pub(crate) type Goods = BTreeMap<String, Good>;
 
+/// The title and the option values of a SKU.
+pub(crate) fn names(goods: &Goods, sku: &Sku) -> Option<(String, String)> {
+    let good = goods.get(sku.as_str())?;
+    Some((good.title.clone(), good.options.clone()))
+}
+
 pub(crate) async fn look_up(
     shop: &Shop,
     context: &CallContext,

@@ -335,7 +335,7 @@ mod tests {
     use proptest::prelude::*;
 
     use super::*;
-    use crate::security::page_headers;
+    use crate::{policy, security::page_headers};
 
     proptest! {
         #[test]
@@ -415,7 +415,7 @@ mod tests {
 
     #[test]
     fn the_headers_and_compressed_forms_of_a_page_count() {
-        let headers = page_headers(&View::Home, &"eu".parse().unwrap());
+        let headers = page_headers(&View::Home, &"eu".parse().unwrap(), policy::strict());
         let page = Rendered::new(headers, "a page of text ".repeat(200).into());
         let forms = ENCODINGS.map(|encoding| page.form(encoding).body.len());
         assert!(page.max_bytes() >= 3_000 + forms.iter().sum::<usize>());

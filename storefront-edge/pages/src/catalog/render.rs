@@ -15,7 +15,9 @@ use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use super::{blocks, choice, sections, source::Source, structured};
 use crate::{
+    analytics::Event,
     categories::Categories,
+    policy,
     site::{self, Site, Visit},
     view::{self, Language, Selection, View},
 };
@@ -187,7 +189,8 @@ pub(super) fn render(
         }
     };
     let covered = stale_since.map(|at| at.format(&Rfc3339).unwrap_or_default());
-    let content = context! { covered, address, ..content };
+    let content =
+        context! { covered, address, is_sensitive => policy::is_sensitive(key), ..content };
     let body = site
         .render(&visit, template, content, Some(&handles))?
         .into_bytes();
@@ -223,7 +226,11 @@ fn product_page(
         .as_deref()
         .map(|names| categories.path_of(names))
         .unwrap_or_default();
+    let chosen = choice.offers.iter().find(|offer| offer.is_chosen);
+    let viewed = chosen.or(choice.offers.first());
+    let viewed = viewed.and_then(|offer| Event::view_item(product, &offer.variant));
     let content = context! {
+        analytics => Serde(viewed.as_slice()),
         product => Serde(product),
         choice => Serde(&choice),
         quantity => wanted.quantity.unwrap_or(1),

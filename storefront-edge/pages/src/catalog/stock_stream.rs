@@ -16,7 +16,7 @@ use utoipa::ToSchema;
 
 use crate::Shop;
 
-pub(super) const PATH: &str = "/v1/products/{id_or_handle}/stock";
+pub const PATH: &str = "/v1/products/{id_or_handle}/stock";
 
 /// Seconds until a page may try again to open a stream.
 const RETRY_AFTER_S: HeaderValue = HeaderValue::from_static("10");

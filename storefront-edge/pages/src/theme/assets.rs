@@ -11,7 +11,7 @@ use http::{HeaderMap, StatusCode, header};
 use super::compressed::Compressed;
 use crate::Shop;
 
-pub(super) const PATH: &str = "/assets/{name}";
+pub(super) const PATH: &str = "/assets/{*name}";
 
 /// Widths of an uploaded image. The catalog has a file for each.
 const WIDTHS: [u32; 3] = [320, 800, 1600];
@@ -44,7 +44,7 @@ macro_rules! asset {
 
 const SCRIPT: &str = "text/javascript; charset=utf-8";
 
-pub(super) static ALL: [Asset; 11] = [
+pub(super) static ALL: [Asset; 12] = [
     asset!("shop", "js", "text/javascript; charset=utf-8"),
     asset!("stock", "js", "text/javascript; charset=utf-8"),
     asset!("choice", "js", "text/javascript; charset=utf-8"),
@@ -55,6 +55,7 @@ pub(super) static ALL: [Asset; 11] = [
     asset!("fill", "js", "text/javascript; charset=utf-8"),
     asset!("passkey", "js", "text/javascript; charset=utf-8"),
     asset!("push", "js", "text/javascript; charset=utf-8"),
+    asset!("events", "js", "text/javascript; charset=utf-8"),
     asset!("icon", "svg", "image/svg+xml"),
 ];
 
@@ -66,6 +67,11 @@ impl Asset {
     fn has_name(&self, asked: &str) -> bool {
         asked.starts_with(self.name) && asked.ends_with(self.extension)
     }
+}
+
+fn is_built_in(name: &str) -> bool {
+    let parts = name.split_once('.');
+    name == "shop.css" || ALL.iter().any(|it| parts == Some((it.name, it.extension)))
 }
 
 /// The script that shows messages and keeps pages for a lost connection. Its path decides which
@@ -86,20 +92,29 @@ pub(super) async fn serve(
     asked: HeaderMap,
 ) -> Response {
     let brand = shop.pages.site.brand();
-    let (path, media_type, response) = match ALL.iter().find(|asset| asset.has_name(&name)) {
-        Some(asset) => (
+    let own = shop.pages.site.theme.assets.find(&name);
+    // With the name of a built-in file, only its own hash leads to the theme's file.
+    let own = own.filter(|(plain, own)| own.hashed_name == name || !is_built_in(plain));
+    let built_in = ALL.iter().find(|asset| asset.has_name(&name));
+    let (path, media_type, response) = match (own, built_in) {
+        (Some((_, own)), _) => (
+            format!("/assets/{}", own.hashed_name),
+            own.media_type,
+            own.respond(&asked),
+        ),
+        (None, Some(asset)) => (
             asset.path(),
             asset.media_type,
             asset.compressed.respond(asset.text, &asked),
         ),
-        None if name.ends_with(".css") => (
+        (None, None) if name.ends_with(".css") => (
             brand.style_path.clone(),
             "text/css; charset=utf-8",
             brand.compressed_style.respond(&brand.style, &asked),
         ),
-        None => return StatusCode::NOT_FOUND.into_response(),
+        (None, None) => return StatusCode::NOT_FOUND.into_response(),
     };
-    let caching = if path.ends_with(&name) {
+    let caching = if path.strip_prefix("/assets/") == Some(name.as_str()) {
         "public, max-age=31536000, immutable"
     } else {
         "no-store"

@@ -7,7 +7,7 @@ use include_dir::{Dir, include_dir};
 use minijinja::{Environment, Error, ErrorKind, Value};
 use texts::zone::Zone;
 
-use super::{templates, texts::Phrases};
+use super::{own_assets::OwnAssets, templates, texts::Phrases};
 use crate::view::Language;
 
 /// Templates, texts and the style sheet. Files in the operator's folder replace those in `theme/`
@@ -34,6 +34,7 @@ struct Pages {
 
 pub struct Theme {
     pub(crate) style: String,
+    pub(super) assets: Arc<OwnAssets>,
     languages: BTreeMap<Language, Pages>,
 }
 
@@ -114,6 +115,7 @@ impl Theme {
                     .or_insert(text);
             }
         }
+        let assets = Arc::new(folder.map(OwnAssets::read).transpose()?.unwrap_or_default());
         let style = files.get(STYLE).cloned().unwrap_or_default();
         let mut languages = BTreeMap::new();
         for (name, text) in &texts {
@@ -124,7 +126,7 @@ impl Theme {
             let phrases = Phrases::new(code, &english, text)
                 .with_context(|| format!("{TEXTS}/{name} has a mistake"))?;
             let phrases = Arc::new(phrases);
-            let environment = |base: &str| templates::environment(&files, &phrases, base);
+            let environment = |base: &str| templates::environment(&files, &assets, &phrases, base);
             let plain = environment("")?;
             let prefixed = environment(&format!("/{}", code.as_str()))?;
             languages.insert(
@@ -136,7 +138,11 @@ impl Theme {
                 },
             );
         }
-        Ok(Self { style, languages })
+        Ok(Self {
+            style,
+            assets,
+            languages,
+        })
     }
 
     pub(crate) fn phrases(&self, language: Language) -> Option<Arc<Phrases>> {

@@ -16,6 +16,7 @@ use storefront_types::Money;
 use super::{
     address_format::{address_format, postal_lines, regions},
     assets, carrier,
+    own_assets::OwnAssets,
     swatch::swatch,
     texts::Phrases,
 };
@@ -27,6 +28,7 @@ pub(crate) const SMALL_PRICE: i64 = 5_000;
 /// Prepares the templates for one language. `base` precedes the paths of all links.
 pub(super) fn environment(
     files: &BTreeMap<String, String>,
+    own_assets: &Arc<OwnAssets>,
     phrases: &Arc<Phrases>,
     base: &str,
 ) -> anyhow::Result<Environment<'static>> {
@@ -42,6 +44,11 @@ pub(super) fn environment(
     let language = phrases.language;
     environment.add_function("regions", move |country: &str, typed: &str| {
         regions(country, typed, language.as_str())
+    });
+    let own = Arc::clone(own_assets);
+    environment.add_function("asset", move |name: &str| {
+        own.url(name)
+            .map_err(|why| Error::new(ErrorKind::InvalidOperation, why))
     });
     environment.add_function("tracking_link", carrier::tracking_link);
     let texts = Arc::clone(phrases);
@@ -72,7 +79,10 @@ pub(super) fn environment(
     }
     for (name, source) in files.iter().filter(|(name, _)| name.ends_with(".html")) {
         let added = environment.add_template_owned(name.clone(), source.clone());
-        added.with_context(|| format!("the template {name} has a mistake"))?;
+        let mistake = || format!("the template {name} has a mistake");
+        added.with_context(mistake)?;
+        let checked = own_assets.check_names_in(source);
+        checked.map_err(anyhow::Error::msg).with_context(mistake)?;
     }
     Ok(environment)
 }
