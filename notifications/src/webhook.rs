@@ -6,16 +6,12 @@ pub(crate) mod routes;
 
 use std::{sync::Arc, time::Duration};
 
-use base64::{Engine, engine::general_purpose::STANDARD};
-use bytes::Bytes;
-use http::Request;
 use notifications_api::messages;
-use ring::hmac;
 use storefront_service::database::Pool;
 use storefront_service::jobs::{Concurrency, FreeSlots, Job, Load, Queue, run_queue};
-use storefront_tls::{PublicClient, TlsError};
+use storefront_tls::TlsError;
 use storefront_types::Message;
-use time::OffsetDateTime;
+use storefront_webhook::{Payload, SendError, WebhookClient};
 use tokio::{sync::Notify, time::Instant};
 use url::Url;
 use uuid::Uuid;
@@ -35,23 +31,16 @@ const RATE_LIMIT_BACKOFF: Duration = Duration::from_secs(60);
 #[derive(Clone)]
 pub(crate) struct Webhooks {
     sql: Pool,
-    http: PublicClient,
-    allows_private: bool,
+    client: WebhookClient,
     /// Only for test events. Others gather until the next poll, and share their statements.
     bell: Arc<Notify>,
 }
 
 impl Webhooks {
     pub(crate) fn new(sql: Pool, allows_private: bool) -> Result<Self, TlsError> {
-        let http = if allows_private {
-            PublicClient::new(TIMEOUT)?
-        } else {
-            PublicClient::only_public(TIMEOUT)?
-        };
         Ok(Self {
             sql,
-            http,
-            allows_private,
+            client: WebhookClient::new(TIMEOUT, allows_private)?,
             bell: Arc::default(),
         })
     }
@@ -66,39 +55,20 @@ impl Webhooks {
         run_queue(&job, &deliveries, &deliveries.webhooks.bell).await;
     }
 
-    async fn send(&self, event: &store::Claimed) -> anyhow::Result<(i32, Vec<u8>)> {
-        let url = self.checked_url(&event.url).map_err(anyhow::Error::msg)?;
-        let timestamp = OffsetDateTime::now_utc().unix_timestamp();
-        let signed = format!("{}.{timestamp}.{}", event.event_id, event.body);
-        let sign = |secret: &Vec<u8>| {
-            let signature = hmac::sign(
-                &hmac::Key::new(hmac::HMAC_SHA256, secret),
-                signed.as_bytes(),
-            );
-            format!("v1,{}", STANDARD.encode(signature))
+    async fn send(&self, event: &store::Claimed) -> Result<(i32, Vec<u8>), SendError> {
+        let payload = Payload {
+            id: &event.event_id,
+            content_type: "application/cloudevents+json",
+            body: &event.body,
+            secret: &event.secret,
+            old_secret: event.old_secret.as_deref(),
         };
-        let signatures: Vec<_> = [Some(&event.secret), event.old_secret.as_ref()]
-            .into_iter()
-            .flatten()
-            .map(sign)
-            .collect();
-        let request = Request::post(url.as_str())
-            .header("content-type", "application/cloudevents+json")
-            .header("webhook-id", &event.event_id)
-            .header("webhook-timestamp", timestamp)
-            .header("webhook-signature", signatures.join(" "))
-            .body(Bytes::from(event.body.clone()))?;
-        let (status, body) = self.http.send_and_peek(request, 1024).await?;
+        let (status, body) = self.client.send(&event.url, payload, 1024).await?;
         Ok((status.as_u16().into(), body))
     }
 
-    /// The client refuses private addresses later, after it has asked DNS.
     fn checked_url(&self, url: &str) -> Result<Url, Message> {
-        let is_encrypted =
-            |url: &Url| url.scheme() == "https" || (self.allows_private && url.scheme() == "http");
-        let url = Url::parse(url)
-            .ok()
-            .filter(|url| url.has_host() && url.username().is_empty() && is_encrypted(url));
+        let url = self.client.checked_url(url);
         url.ok_or_else(messages::https_required)
     }
 }
