@@ -12,6 +12,7 @@ use crate::{
     minimum_charge,
     payment_method::{self, Handover, Terms},
     quote::{Deduction, Offer, PayLater, Quote, QuoteLine, Shipping, WayOffer},
+    rates::Rates,
     sales::SalePrices,
     shipping, sub_orders, tax,
 };
@@ -31,20 +32,26 @@ pub enum PricingError {
 
 /// Prices a cart with the largest saving that its discounts allow.
 pub fn quote(cart: &Cart) -> Result<Quote, PricingError> {
+    quote_with_rates(cart, &Rates::default())
+}
+
+/// Like [`quote`], with the tax rates of a hook before those of the cart. The hook's shipping methods
+/// must be in the cart, see [`Rates::replace_methods`].
+pub fn quote_with_rates(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError> {
     if !cart.is_valid() {
         return Err(PricingError::InvalidCart);
     }
     if cart.sellers().is_empty() {
-        quote_one_sub_order(cart)
+        quote_one_sub_order(cart, rates)
     } else {
-        quote_sub_orders(cart)
+        quote_sub_orders(cart, rates)
     }
 }
 
 /// Prices the goods of each seller alone. The shopper then pays once for the sum.
-fn quote_sub_orders(cart: &Cart) -> Result<Quote, PricingError> {
+fn quote_sub_orders(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError> {
     let priced = |sub_order: Cart| {
-        let quote = quote_one_sub_order(&sub_order)?;
+        let quote = quote_one_sub_order(&sub_order, rates)?;
         Ok((sub_order, quote))
     };
     let priced = sub_orders::divide(cart).into_iter().map(priced);
@@ -55,6 +62,7 @@ fn quote_sub_orders(cart: &Cart) -> Result<Quote, PricingError> {
     quote.ways_to_pay = way_offers(&choice);
     if let Some((way, terms)) = choice.chosen {
         let mut taxes = tax::Taxes::new(cart, &cart.delivery);
+        taxes.prefer(rates);
         for line in &quote.lines {
             if line.supply != Supply::GiftCard {
                 taxes.add(line.amount, line.tax_ppm);
@@ -93,7 +101,7 @@ fn way_offers(choice: &payment_method::Choice<'_>) -> Vec<WayOffer> {
         .collect()
 }
 
-fn quote_one_sub_order(cart: &Cart) -> Result<Quote, PricingError> {
+fn quote_one_sub_order(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError> {
     let prices = SalePrices::of(cart);
     let shipping_methods = shipping::offers(cart, &prices);
     let chosen = match &cart.shipping_method {
@@ -117,6 +125,10 @@ fn quote_one_sub_order(cart: &Cart) -> Result<Quote, PricingError> {
 
     let place = pick_up.as_ref().and_then(|place| taxed_at(place, cart));
     let mut taxes = tax::Taxes::new(cart, place.as_ref().unwrap_or(&cart.delivery));
+    // The hook's rates are for the shopper's address. They serve a pickup only where it has no others.
+    if place.is_none() || !taxes.has_rates() {
+        taxes.prefer(rates);
+    }
     let priced = lines.iter().zip(candidates.deductions(&applied, &prices));
     let lines: Vec<QuoteLine> = priced
         .map(|(line, discounts)| quote_line(line, discounts, &mut taxes))
@@ -233,7 +245,7 @@ fn quote_line(line: &Line, discounts: Vec<Deduction>, taxes: &mut tax::Taxes<'_>
     if line.is_money() {
         taxes.add_money(amount);
     } else {
-        tax_ppm = taxes.rate(&line.tax_category);
+        tax_ppm = taxes.rate_of(line);
         tax = taxes.add(amount, tax_ppm);
     }
     if line.needs_shipping() {

@@ -14,7 +14,7 @@ use crate::{
 };
 
 /// Size limit of a code, language, region or tax category in characters.
-const MAX_NAME: usize = 64;
+pub(crate) const MAX_NAME: usize = 64;
 
 /// Size limit in characters of a text that orders keep. An order with the largest cart still fits
 /// into the memo of its reservation.
@@ -242,7 +242,7 @@ impl Check {
     }
 }
 
-fn is_name(text: &str) -> bool {
+pub(crate) fn is_name(text: &str) -> bool {
     let is_long = clean::length(text) > MAX_NAME;
     !is_long && !clean::line(text).is_empty() && !text.chars().any(char::is_control)
 }

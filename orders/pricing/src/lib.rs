@@ -19,6 +19,7 @@ mod names;
 mod payment_method;
 mod priced;
 mod quote;
+mod rates;
 mod refund;
 mod rounding;
 mod sales;
@@ -51,6 +52,7 @@ pub use quote::{
     Deduction, Explanation, Offer, Part, PayLater, Quote, QuoteLine, Shipping, Subject, Tax,
     WayOffer,
 };
+pub use rates::Rates;
 pub use refund::refund;
 pub use setting::{MarketSettings, Setting, TaxZone};
 pub use settings::Settings;
@@ -58,7 +60,7 @@ pub use sub_orders::sellers_without_delivery;
 
 pub use payment_method::{Terms, Wanted, WaysToPay};
 
-pub use calculation::{PricingError, quote};
+pub use calculation::{PricingError, quote, quote_with_rates};
 
 #[deprecated = "renamed to `DiscountReason`"]
 pub type Reason = DiscountReason;

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    cart::{Cart, EXEMPT, Place, STANDARD, ShippingTax, TaxRate},
+    cart::{Cart, EXEMPT, Line, Place, STANDARD, ShippingTax, TaxRate},
     quote::Tax,
+    rates::Rates,
     rounding::{ONE, fraction, spread},
 };
 
@@ -13,6 +14,8 @@ use crate::{
 pub(crate) struct Taxes<'a> {
     included: bool,
     rates: Vec<&'a TaxRate>,
+    /// They go before `rates`.
+    of_hook: Option<&'a Rates>,
     /// Taxed amount and tax for each rate.
     rows: BTreeMap<u32, (i64, i64)>,
     /// The price of the goods in the parcel for each rate.
@@ -39,15 +42,29 @@ impl<'a> Taxes<'a> {
         Self {
             included: cart.market.tax_included,
             rates,
+            of_hook: None,
             rows: BTreeMap::new(),
             shipped: BTreeMap::new(),
             money: 0,
         }
     }
 
+    pub(crate) fn has_rates(&self) -> bool {
+        !self.rates.is_empty()
+    }
+
+    pub(crate) fn prefer(&mut self, rates: &'a Rates) {
+        self.of_hook = Some(rates);
+    }
+
+    pub(crate) fn rate_of(&self, line: &Line) -> u32 {
+        let of_hook = self.of_hook.and_then(|rates| rates.line_ppm(&line.sku));
+        of_hook.unwrap_or_else(|| self.rate(&line.tax_category))
+    }
+
     /// The rate of a tax category, else of `standard`, else 0. Exempt goods have no tax. If the
     /// settings repeat a category, the highest rate counts.
-    pub(crate) fn rate(&self, category: &str) -> u32 {
+    fn rate(&self, category: &str) -> u32 {
         let of = |category: &str| {
             self.rates
                 .iter()
@@ -82,6 +99,9 @@ impl<'a> Taxes<'a> {
     /// The tax of shipping, which serves only the goods in the parcel. Call this after all lines were
     /// added.
     pub(crate) fn add_shipping(&mut self, amount: i64, how: ShippingTax) -> i64 {
+        if let Some(ppm) = self.of_hook.and_then(Rates::shipping_ppm) {
+            return self.add(amount, ppm);
+        }
         let served = self.shipped.iter().map(|(ppm, base)| (*ppm, *base)).unzip();
         self.add_service(amount, how, served)
     }
@@ -111,7 +131,9 @@ impl<'a> Taxes<'a> {
                 .sum(),
             ShippingTax::IfAnyTaxed if rates.iter().all(|ppm| *ppm == 0) => self.add(amount, 0),
             ShippingTax::OwnRate | ShippingTax::LikeGoods | ShippingTax::IfAnyTaxed => {
-                self.add(amount, self.rate("shipping"))
+                let of_hook = self.of_hook.and_then(Rates::shipping_ppm);
+                let ppm = of_hook.unwrap_or_else(|| self.rate("shipping"));
+                self.add(amount, ppm)
             }
         }
     }

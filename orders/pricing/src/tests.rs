@@ -1,5 +1,6 @@
 //! Cases, properties and the optimal combination.
 
+mod rates;
 mod sub_orders;
 
 use proptest::{
