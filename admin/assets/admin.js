@@ -128,6 +128,9 @@
       if (told.confirm) return explain(form, told.confirm);
       if (told.quote?.sentence) {
         form.querySelector("#quote").textContent = told.quote.sentence;
+        const list = form.elements.shipping_method;
+        const offered = told.quote.methods?.map(({ id, name }) => new Option(name || id, id, false, id === list.value));
+        if (offered) list.replaceChildren(list.options[0], ...offered);
         return;
       }
       if (told.quote) return showQuote(form, told.quote);

@@ -118,9 +118,20 @@ pub(crate) fn explained(form: Option<&Form>, mut problem: Value) -> Value {
 }
 
 /// Explains a phone order that staff changed and sent again after a lost response. The form's next
-/// key is a new one, so they must know of the first order.
+/// key is a new one, so they must know of the first order. Also names the price of an order that has only
+/// fetched the rates of the quote hook.
 pub(crate) fn explain_changed_order(problem: &mut Value) {
     let kind = problem["type"].as_str().and_then(ProblemType::from_uri);
+    let quote = &problem["quote"];
+    if kind == Some(ProblemType::PriceChanged)
+        && quote["rates_source"]
+            .as_str()
+            .is_some_and(|source| source != "shop")
+        && let Ok(to_pay) = serde_json::from_value::<Money>(quote["to_pay"].clone())
+    {
+        let price = view::money(to_pay);
+        problem["detail"] = json!(t!("refused-order-needs-rates", price = price));
+    }
     if kind != Some(ProblemType::IdempotencyKeyReused) {
         return;
     }

@@ -41,7 +41,7 @@ templates! {
     "methods.html", "operations.html", "option_names.html", "order.html", "order_balance.html", "order_batch.html", "order_new.html",
     "orders.html", "packing_slips.html", "payments.html", "payout_list.html", "payouts.html",
     "plain.html", "problem.html", "product.html", "product_new.html", "product_table.html",
-    "products.html", "refused.html", "results.html", "reviews.html", "roles.html", "sales.html",
+    "products.html", "quote_hook.html", "refused.html", "results.html", "reviews.html", "roles.html", "sales.html",
     "order_refunds.html", "refund_preview.html",
     "search.html", "secret.html", "seller.html", "seller_macros.html", "sellers.html",
     "settings.html", "setup.html", "shop.html", "sign_in.html", "sign_ins.html", "sign_up.html", "staff.html",

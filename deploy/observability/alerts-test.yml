@@ -14,6 +14,7 @@ tests:
       - {series: 'http_request_duration_seconds_bucket{region="eu", service="edge", method="POST", route="/checkout", le="+Inf"}', values: 0+15x300}
       - {series: 'orders_checkouts_total{region="eu", outcome="placed"}', values: 0+15x300}
       - {series: 'orders_payments_failed_total{region="eu", reason="never"}', values: 1x300}
+      - {series: 'orders_quote_hook_calls_total{region="eu", outcome="ok"}', values: 0+15x300}
       - {series: 'orders_events_lag_seconds{region="eu", sink="kafka"}', values: 1x300}
       - {series: 'orders_outbox_rows{region="eu"}', values: 10x300}
       - {series: 'orders_outbox_rows_max{region="eu"}', values: 100x300}
@@ -108,6 +109,7 @@ tests:
       - {series: 'edge_checkouts_sent_away_total{region="eu"}', values: 0+1x300}
       - {series: 'orders_checkouts_total{region="eu", outcome="accepted"}', values: 0+1x300}
       - {series: 'orders_poisoned_total{region="eu"}', values: 0x280 1x20}
+      - {series: 'orders_quote_hook_calls_total{region="eu", outcome="fallback"}', values: 0x280 1x20}
       # No backup has ever succeeded.
       - {series: 'kube_cronjob_created{namespace="shop-eu", cronjob="backup"}', values: -180000x300}
       - {series: 'orders_events_lag_seconds{region="eu", sink="kafka"}', values: 600x300}
@@ -165,6 +167,7 @@ tests:
           - {labels: '{alertname="OrderNeedsAttention"}', value: 1}
           - {labels: '{alertname="OrdersWaitForPostgres"}', value: 1}
           - {labels: '{alertname="PostgresWentBackInTime"}', value: 1}
+          - {labels: '{alertname="QuoteHookFails"}', value: 1}
           - {labels: '{alertname="RedisDown"}', value: 1}
           - {labels: '{alertname="RegionCannotSell"}', value: 1}
           - {labels: '{alertname="RegionLost"}', value: 1}

@@ -124,6 +124,10 @@ pub struct ServeArgs {
     /// Seconds for which a shopper can buy at a price that the cart showed
     #[arg(long, env = "PRICE_VALID_S", default_value_t = 900)]
     pub price_valid_s: u64,
+    /// Also call a quote hook at a private address and without encryption. Only for tests and local
+    /// shops
+    #[arg(long, env = "ALLOW_PRIVATE_WEBHOOKS")]
+    pub allow_private_webhooks: bool,
     /// Age in milliseconds at which the recovery records an accepted order
     #[arg(long, env = "RECONCILE_AFTER_MS", default_value_t = 3000)]
     pub reconcile_after_ms: u64,

@@ -6,8 +6,8 @@ use catalog_api::{CatalogClient, CurrentBrand};
 use inventory_api::InventoryClient;
 use orders_checkout::{
     Acknowledger, CartTable, Carts, Catalog, Checkouts, Commands, HoldContacts, HoldShares, Holds,
-    KnownCustomers, LiveForwarder, LiveOrders, LiveServices, OwnUnits, PaymentRecovery, Quotes,
-    RedisScripts, Sessions, SystemClock, UnsavedContacts,
+    KnownCustomers, LiveForwarder, LiveOrders, LiveServices, OwnUnits, PaymentRecovery, QuoteHook,
+    Quotes, RedisScripts, Sessions, SystemClock, UnsavedContacts,
 };
 use orders_db::Connections;
 use orders_finance::{Documents, Ledger, Sales};
@@ -111,6 +111,7 @@ impl Features {
                 assistants: AssistantStore::new(sql.clone(), &args.shop_url),
                 shop_url: args.shop_url.as_str().into(),
                 takes_currency: args.payment.takes_currency(),
+                allows_private_hook: args.allow_private_webhooks,
                 catalog: catalog.clone(),
             },
             records: orders_records::App {
@@ -186,7 +187,8 @@ impl Features {
         let stores = (&self.checkout.sql, &self.checkout.checkouts.carts);
         let payments = &self.records.settlement.payments;
         self.shop_provider.start(jobs, readiness);
-        report::start_jobs(jobs, readiness, stores, inventory, payments);
+        let hook = &self.checkout.checkouts.quotes.hook;
+        report::start_jobs(jobs, readiness, stores, inventory, (payments, hook));
         orders_settings::start_early_jobs(jobs, &self.settings);
         orders_checkout::start_early_jobs(jobs, &self.checkout);
         orders_checkout::start_early_payment_jobs(jobs, &self.webhook.payments);
@@ -251,6 +253,7 @@ fn checkouts(
         forwarder: Arc::new(forwarder),
         quotes: Quotes {
             settings: Arc::new(settings.clone()),
+            hook: QuoteHook::new(settings.clone(), args.allow_private_webhooks),
             inventory: inventory.clone(),
             payments: payments.clone(),
             orders: orders.clone(),

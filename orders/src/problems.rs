@@ -1,6 +1,6 @@
 //! The problems that the routes of several features share, for the OpenAPI documents.
 
-use orders_api::{CheckoutQuote, DiscountReason, NextAction, PartGoods};
+use orders_api::{DiscountReason, NextAction, PartGoods, QuoteResponse};
 use serde::Serialize;
 use storefront_service::openapi::{add_problem_members, add_refusal, operations};
 use storefront_types::{Money, OrderId, Sku};
@@ -30,7 +30,7 @@ struct OrdersMembers {
     /// `payment-action-required`: afterwards, repeat the same request.
     next_action: NextAction,
     /// `price-changed`: the new price for the same choices.
-    quote: CheckoutQuote,
+    quote: QuoteResponse,
     reason: ProblemReason,
     /// The order that an earlier checkout has made.
     order_id: OrderId,

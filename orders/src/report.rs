@@ -6,7 +6,7 @@ mod database;
 mod inventory;
 
 use inventory_api::InventoryClient;
-use orders_checkout::Carts;
+use orders_checkout::{Carts, QuoteHook};
 use orders_db::Connections;
 use orders_payments::Payments;
 use storefront_service::{Readiness, jobs::Jobs};
@@ -17,7 +17,7 @@ pub(crate) fn start_jobs(
     readiness: &Readiness,
     (sql, carts): (&Connections, &Carts),
     inventory: (&InventoryClient, Option<Tls>),
-    payments: &Payments,
+    (payments, hook): (&Payments, &QuoteHook),
 ) {
     // A probe may come before the job has begun.
     readiness.with_report(|report| report.has_slow_carts = true);
@@ -30,7 +30,8 @@ pub(crate) fn start_jobs(
             tokio::join!(database::measure_regularly((sql, readiness), job), carts);
         },
     );
-    let reporter = inventory::Reporter::new(inventory, (payments, carts), readiness, jobs.is_far());
+    let reporter =
+        inventory::Reporter::new(inventory, (payments, hook, carts), readiness, jobs.is_far());
     jobs.start(
         "leader",
         "checkouts avoid this instance, because it cannot sell",

@@ -127,11 +127,17 @@
     if (!focused.isConnected && focused.name) (form.querySelector(`[name="${focused.name}"]:checked`) || form.querySelector(`[name="${focused.name}"]`))?.focus();
   };
 
-  form.addEventListener("input", ({ target: { name } }) => {
-    keep();
-    if (name !== "postal_code") return;
+  // A quote hook also reads the street, and should get no half-typed field.
+  const hasHook = () => form.querySelector("[data-hook]");
+
+  const updateSoon = () => {
     clearTimeout(pause);
     pause = setTimeout(() => update(true), PAUSE_MS);
+  };
+
+  form.addEventListener("input", ({ target: { name } }) => {
+    keep();
+    if (name === "postal_code" && !hasHook()) updateSoon();
   });
   // The page that follows has the price.
   form.addEventListener("submit", () => {
@@ -140,6 +146,7 @@
   });
   form.addEventListener("change", ({ target: { name } }) => {
     if (name === "country") need(false);
+    if (["line1", "line2", "postal_code", "city"].includes(name) && hasHook()) updateSoon();
     if (["country", "region", "shipping_method", "way_to_pay"].includes(name) || isSellerMethod(name)) update();
   });
   // The browser cannot show what is wrong in a closed part.

@@ -292,11 +292,10 @@ impl Session {
     /// unclear, because the price could be wrong.
     pub fn delivery(&self, kind: Kind) -> Option<QuoteRequest> {
         let hints = &self.hints;
-        let (country, region, postal_code) = match self.destination() {
-            Some((_, to)) if kind == Kind::Checkout => {
-                (&to.address_country, &to.address_region, &to.postal_code)
-            }
-            _ => (
+        let to = self.destination().filter(|_| kind == Kind::Checkout);
+        let (country, region, postal_code) = match to {
+            Some((_, to)) => (&to.address_country, &to.address_region, &to.postal_code),
+            None => (
                 &hints.address_country,
                 &hints.address_region,
                 &hints.postal_code,
@@ -310,9 +309,9 @@ impl Session {
                 region: given(&region),
                 postal_code: given(postal_code),
                 name: None,
-                line1: None,
-                line2: None,
-                city: None,
+                line1: to.and_then(|(_, to)| given(&to.street_address)),
+                line2: to.and_then(|(_, to)| given(&to.extended_address)),
+                city: to.and_then(|(_, to)| given(&to.address_locality)),
             },
             shipping_method: None,
             seller_methods: BTreeMap::new(),

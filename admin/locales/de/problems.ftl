@@ -479,6 +479,7 @@ problem-value_taken = dieser Name oder Code ist schon vergeben; verwenden Sie ei
 problem-rate_out_of_range = verwenden Sie einen Prozentsatz von 0 bis 100 %
 problem-effect_out_of_range = verwenden Sie einen Prozentsatz von 0 bis 100 %, keinen negativen Betrag und mindestens 1 Stück
 problem-quote_outdated = { problem-invalid_idempotency_key }
+problem-quote_hook_unavailable = der Dienst für Steuersätze und Versandpreise antwortet nicht, und nichts wurde geändert; versuchen Sie es in ein paar Sekunden noch einmal
 problem-usage_limit_fixed = { problem-invalid_value }
 problem-returned_lines_required = geben Sie die Waren an, oder wählen Sie, dass der Kunde sie behält
 problem-lines_or_amount_required = geben Sie Waren, einen Betrag oder beides an

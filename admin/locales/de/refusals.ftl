@@ -52,6 +52,7 @@ refused-some = Nicht geändert: { $count } von { $all }. Der erste Grund: { $rea
 refused-no-reason = der Shop hat keinen Grund genannt
 refused-reload-order = Bestellung neu laden
 refused-open-order = Bestellung öffnen
+refused-order-needs-rates = Die Bestellung ist noch nicht angelegt. Mit den Sätzen Ihres Preisdienstes kostet sie { $price }. Schicken Sie das Formular noch einmal ab, um sie zu diesem Preis anzulegen.
 refused-order-stands = Dieses Formular hat schon eine Bestellung mit anderen Angaben angelegt. Sie gilt weiter, und Ihre Änderungen sind nicht gespeichert. Wenn Sie das Formular noch einmal abschicken, entsteht eine zweite Bestellung.
 refused-order-sent-before = Dieses Formular wurde schon mit anderen Angaben abgeschickt. Prüfen Sie die Liste der Bestellungen, und schicken Sie es noch einmal ab, falls die Bestellung fehlt.
 refused-no-item = geben Sie für mindestens einen Artikel eine Stückzahl an

@@ -118,6 +118,18 @@ settings-script-origins-explained = Von hier kann Ihr Theme Skripte laden, etwa 
 settings-front-end-key = Serverschlüssel
 settings-front-end-key-explained = Mit diesem Schlüssel gibt der Server Ihres Frontends die IP-Adresse jedes Kunden weiter, damit nicht alle ein Limit teilen. Ein neuer Schlüssel beendet den bisherigen sofort.
 settings-front-end-key-create = Neuen Schlüssel erstellen
+## quote_hook.html
+
+settings-quote-hook = Preisdienst
+settings-quote-hook-explained = Ein Preisdienst ist ein Programm von Ihnen, das für jede Adresse Steuersätze und Versandpreise liefert, etwa örtliche Steuern oder die aktuellen Preise eines Paketdienstes. Es bekommt an der Kasse die Adresse und die Artikel.
+settings-quote-hook-url = Adresse des Dienstes (leer lassen, um nur Ihre eigenen Steuern und Versandarten zu verwenden)
+settings-quote-hook-timeout = Wartezeit in Millisekunden, höchstens 5.000
+settings-quote-hook-on-failure = Wenn er ausfällt
+settings-quote-hook-fallback = Meine eigenen Steuern und Versandarten verwenden
+settings-quote-hook-refuse = Nichts verkaufen, bis er wieder antwortet
+settings-quote-hook-secret = Geheimer Schlüssel des Preisdienstes
+settings-quote-hook-secret-explained = Ihr Programm prüft damit die Signatur des Shops. Erstellen Sie ihn, bevor Sie die Adresse eintragen. Der bisherige Schlüssel gilt noch einen Tag.
+settings-quote-hook-new-secret = Neuen Schlüssel erstellen
 
 ## assistants.html
 
@@ -299,6 +311,20 @@ settings-paused = Pausiert
 settings-active = Aktiv
 settings-webhook-sends-each-event = Ein Webhook sendet jedes Ereignis, etwa eine neue Bestellung, an ein anderes Programm: Ihre Buchhaltung oder Ihr Lager.
 
+## quote_hook.html
+
+settings-quote-hook = Preisdienst
+settings-quote-hook-explained = Ein Preisdienst ist ein Programm von Ihnen, das für jede Adresse Steuersätze und Versandpreise liefert, etwa örtliche Steuern oder die aktuellen Preise eines Paketdienstes. Es bekommt an der Kasse die Adresse und die Artikel.
+settings-quote-hook-url = Adresse des Dienstes (leer lassen, um nur Ihre eigenen Steuern und Versandarten zu verwenden)
+settings-quote-hook-timeout = Wartezeit in Millisekunden, höchstens 5.000
+settings-quote-hook-on-failure = Wenn er ausfällt
+settings-quote-hook-fallback = Meine eigenen Steuern und Versandarten verwenden
+settings-quote-hook-refuse = Nichts verkaufen, bis er wieder antwortet
+settings-quote-hook-missed = Der Preisdienst ist bei diesem Kauf ausgefallen. Die Bestellung hat deshalb die eigenen Steuersätze und Versandkosten des Shops.
+settings-quote-hook-secret = Geheimer Schlüssel des Preisdienstes
+settings-quote-hook-secret-explained = Ihr Programm prüft damit die Signatur des Shops. Erstellen Sie ihn, bevor Sie die Adresse eintragen. Der bisherige Schlüssel gilt noch einen Tag.
+settings-quote-hook-new-secret = Neuen Schlüssel erstellen
+
 ## Kinds of things in the log of changes
 
 logged-assistants = die Einstellungen für Assistenten
@@ -308,6 +334,7 @@ logged-customer = den Kunden
 logged-discount = den Rabatt
 logged-key = den API-Schlüssel
 logged-market = den Markt
+logged-quote_hook = der Preisdienst
 logged-review = die Bewertung
 logged-role = die Rolle
 logged-setting = die Einstellung

@@ -52,6 +52,7 @@ refused-some = { $count } of { $all } were not changed. The first reason: { $rea
 refused-no-reason = the shop gave no reason
 refused-reload-order = Reload the order
 refused-open-order = Open the order
+refused-order-needs-rates = No order was taken yet. With the rates of your quote hook, it costs { $price }. Send the form again to take it at this price.
 refused-order-stands = This form has already created an order with other details. That order stands, and your changes are not saved. Sending the form again creates a second order.
 refused-order-sent-before = This form was sent before with other details. Check the list of orders, and send the form again if the order is missing.
 refused-no-item = enter a quantity for at least one item

@@ -118,6 +118,18 @@ settings-script-origins-explained = Your theme can load scripts from these, for 
 settings-front-end-key = Server key
 settings-front-end-key-explained = With this key, the server of your front end passes on each shopper’s IP address, so that shoppers do not share one rate limit. A new key ends the former one at once.
 settings-front-end-key-create = Create a new key
+## quote_hook.html
+
+settings-quote-hook = Quote hook
+settings-quote-hook-explained = A quote hook is an app of yours that supplies tax rates and shipping prices for each address, such as local sales tax or a carrier’s live prices. It gets the address and the items of each checkout.
+settings-quote-hook-url = URL (leave it empty to use only your own taxes and shipping)
+settings-quote-hook-timeout = Timeout in milliseconds, at most 5,000
+settings-quote-hook-on-failure = If it fails
+settings-quote-hook-fallback = Use my own taxes and shipping
+settings-quote-hook-refuse = Sell nothing until it works again
+settings-quote-hook-secret = Secret of the quote hook
+settings-quote-hook-secret-explained = Your app verifies the shop’s signature with it. Create it before you enter the URL. The secret that it replaces works for another day.
+settings-quote-hook-new-secret = Create a new secret
 
 ## assistants.html
 
@@ -299,6 +311,20 @@ settings-paused = Paused
 settings-active = Active
 settings-webhook-sends-each-event = A webhook sends each event, such as a new order, to another app: your accounting or your warehouse.
 
+## quote_hook.html
+
+settings-quote-hook = Quote hook
+settings-quote-hook-explained = A quote hook is an app of yours that supplies tax rates and shipping prices for each address, such as local sales tax or a carrier’s live prices. It gets the address and the items of each checkout.
+settings-quote-hook-url = URL (leave it empty to use only your own taxes and shipping)
+settings-quote-hook-timeout = Timeout in milliseconds, at most 5,000
+settings-quote-hook-on-failure = If it fails
+settings-quote-hook-fallback = Use my own taxes and shipping
+settings-quote-hook-refuse = Sell nothing until it works again
+settings-quote-hook-missed = The quote hook failed at this checkout, so the order has the shop’s own tax rates and shipping price.
+settings-quote-hook-secret = Secret of the quote hook
+settings-quote-hook-secret-explained = Your app verifies the shop’s signature with it. Create it before you enter the URL. The secret that it replaces works for another day.
+settings-quote-hook-new-secret = Create a new secret
+
 ## Kinds of things in the log of changes
 
 logged-assistants = settings for assistants
@@ -308,6 +334,7 @@ logged-customer = customer
 logged-discount = discount
 logged-key = key
 logged-market = market
+logged-quote_hook = quote hook
 logged-review = review
 logged-role = role
 logged-setting = setting

@@ -2,7 +2,7 @@
 
 use minijinja::context;
 use notifications_api::EmailPreview;
-use orders_api::{BatchOutcomes, CheckoutQuote};
+use orders_api::{BatchOutcomes, QuoteResponse, RatesSource};
 use serde_json::{Value, json};
 use storefront_service::ProblemResponse;
 use storefront_types::{Page, Problem, ProblemType};
@@ -57,6 +57,7 @@ impl Sender<'_> {
             ["gift-cards"] if is_shown => page("secret.html", "card"),
             ["shop", "front-end-key"] if is_shown => page("secret.html", "front-end"),
             ["api-keys"] if is_shown => page("secret.html", "key"),
+            ["quote-hook", "secret"] if is_shown => page("secret.html", "hook"),
             ["assistants", "platforms", _, "key"] if is_shown => page("secret.html", "platform"),
             ["webhooks"] | ["webhooks", _, "secret"] if is_shown => page("secret.html", "webhook"),
             // The policy of the pages lets no form lead to another site, but a link can.
@@ -66,11 +67,20 @@ impl Sender<'_> {
             }
             ["quotes"] => Next::Quote(self.test_cart(form, answer).await?),
             ["orders"] if form.get("only_price:flag") == Some("true") => {
-                let quote: CheckoutQuote = answer.parse()?;
+                let QuoteResponse {
+                    quote,
+                    rates_source,
+                    ..
+                } = answer.parse()?;
                 let name = quote.cost.shipping_method_name;
                 let method = name.unwrap_or(quote.cost.shipping_method);
                 let sentence = quote::sentence(quote.to_pay, &method);
-                Next::Quote(json!({"sentence": sentence}))
+                let mut shown = json!({"sentence": sentence});
+                // The page lists the shop's own methods, which a quote hook replaces.
+                if rates_source == RatesSource::Hook {
+                    shown["methods"] = json!(quote.shipping_methods);
+                }
+                Next::Quote(shown)
             }
             ["orders", "batch"] => return check_outcomes(&answer.parse()?).map(|()| None),
             _ => return Ok(None),

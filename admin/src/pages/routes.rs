@@ -465,6 +465,12 @@ pub(crate) const ALL: &[Page] = &[
         Some("taxes?limit=200"),
         &[],
     ),
+    page(
+        "/settings/quote-hook",
+        "quote_hook.html",
+        Some("quote-hook"),
+        &[],
+    ),
     page("/settings/taxes/new", "tax.html", None, &[]),
     page("/settings/taxes/{id}", "tax.html", Some("taxes/{id}"), &[]),
     page(

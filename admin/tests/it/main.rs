@@ -26,6 +26,7 @@ mod operations;
 mod order_rules;
 mod payment_methods;
 mod payouts;
+mod quote_hook;
 mod refunds;
 mod relay;
 mod reports;

@@ -150,6 +150,7 @@ impl Shop {
             catalog: Arc::new(process.clone()),
             quotes: Quotes {
                 settings: Arc::new(process.clone()),
+                hook: orders_checkout::QuoteHook::default(),
                 inventory: inventory.clone(),
                 payments: payments.clone(),
                 orders: postgres,

@@ -180,6 +180,12 @@ groups:
         annotations:
           summary: "The payment provider refuses the shop's key or requests in {{ $labels.region }}"
           runbook_url: docs/runbooks/payments-refused.md
+      - alert: QuoteHookFails
+        expr: sum by (region) (increase(orders_quote_hook_calls_total{outcome=~"fallback|refused"}[15m])) > 0
+        labels: {severity: ticket}
+        annotations:
+          summary: "Quotes in {{ $labels.region }} lack the tax and shipping rates of the quote hook"
+          runbook_url: docs/runbooks/quote-hook.md
       - alert: EventsDelayed
         # The instance that sends the events changes while a sink fails, and the others report 0.
         expr: >-

@@ -97,7 +97,7 @@ pub use prepared_cart::{
 pub use price_rules::{PriceRule, PriceRules, Sale};
 pub use quote::{
     CheckoutQuote, Cost, CouponRequest, Deduction, Delivery, DeliveryMethod, Destination,
-    NO_SHIPPING, PaymentQuote, QuoteRequest, QuoteResponse, QuotedLine, UnusedCode,
+    NO_SHIPPING, PaymentQuote, QuoteRequest, QuoteResponse, QuotedLine, RatesSource, UnusedCode,
 };
 pub use quote_preview::{QuotePreview, QuoteTotals, QuotedShipping};
 pub use refund::{

@@ -228,6 +228,8 @@ storefront_types::declare_messages! {
     invalid_quote_id() as invalid_value = "the `quote_id` of a quote";
     quote_outdated() =
         "nothing was bought; show the shopper the new price, and check out again with its `quote_id`";
+    quote_hook_unavailable() =
+        "the service for tax and shipping rates does not answer, and nothing has changed; try again in a few seconds";
     invalid_return_filter() as invalid_choice = "use `requested`";
     invalid_sort() as invalid_choice = "use `placed_at` or `-placed_at`";
     incomplete_comparison() as required = "send `before_from` and `before_to`";

@@ -51,7 +51,8 @@ pub struct Cost {
 }
 
 /// Where a quote delivers to. `country`, `region` and `postal_code` decide about tax and shipping.
-/// The other fields of an address are allowed, and change nothing.
+/// The other fields of an address are allowed. Only a quote hook reads them, so a shop with one needs
+/// the same address in the quote and in the checkout.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Destination {
@@ -176,6 +177,26 @@ pub struct QuoteResponse {
     /// Those of `codes` that do not lower this price. They stay in the cart.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unused_codes: Vec<UnusedCode>,
+    #[serde(default)]
+    pub rates_source: RatesSource,
+}
+
+/// Where the tax and shipping rates of a price come from: the quote `hook`, the shop's tables as a
+/// `fallback` because the hook failed, or those of a `shop` without a hook.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+#[non_exhaustive]
+pub enum RatesSource {
+    Hook,
+    Fallback,
+    #[default]
+    Shop,
+}
+
+impl RatesSource {
+    pub fn is_shop(&self) -> bool {
+        *self == Self::Shop
+    }
 }
 
 /// A code in the cart that saves nothing with this address and shipping method.
@@ -206,6 +227,7 @@ impl From<CheckoutQuote> for QuoteResponse {
             codes: None,
             same_price: Vec::new(),
             unused_codes: Vec::new(),
+            rates_source: RatesSource::Shop,
         }
     }
 }

@@ -21,6 +21,7 @@ pub use ledger::{
 pub(crate) use ledger::{live_forwarder::FORWARD_PATH, purchase::Service};
 pub use live_orders::LiveOrders;
 pub use quoting::{
+    hook_request::destination,
     known_customers::KnownCustomers,
     own_units::OwnUnits,
     quotes::{Quotes, lines},

@@ -9,6 +9,7 @@ mod payment_recovery;
 mod payment_watch;
 pub mod ports;
 mod prices;
+mod quote_hook;
 mod response;
 mod return_urls;
 mod routes;
@@ -24,12 +25,13 @@ pub use cart::{
 pub use checkout::{
     Acknowledger, Bought, Checkouts, Commands, Finished, ForwardedPurchase, ForwardedResult,
     Forwarder, Found, KnownCustomers, LiveForwarder, LiveOrders, LiveServices, NotBought,
-    NotForwarded, OwnUnits, PreparedJoin, Quotes, Refused, lines, purchase_lines,
+    NotForwarded, OwnUnits, PreparedJoin, Quotes, Refused, destination, lines, purchase_lines,
 };
 pub use hold_contacts::{HoldContacts, UnsavedContacts, erase_hold_contacts};
 pub use jobs::{start_early_jobs, start_early_payment_jobs, start_jobs};
 pub use payment_recovery::PaymentRecovery;
 pub use prices::Catalog;
+pub use quote_hook::QuoteHook;
 pub use response::{not_bought, respond};
 pub use return_urls::ReturnOrigins;
 pub use routes::routes;

@@ -4,10 +4,10 @@ use std::time::Duration;
 
 use axum::response::Response;
 use http::StatusCode;
-use orders_api::{CheckoutQuote, NextAction, messages};
+use orders_api::{NextAction, QuoteResponse, messages};
 use orders_http::unavailable;
 use serde_json::json;
-use storefront_service::{ProblemResponse, invalid, private};
+use storefront_service::{ProblemResponse, invalid, invalid_field, private};
 use storefront_types::{Message, Problem, ProblemType};
 use time::format_description::well_known::Rfc3339;
 
@@ -44,6 +44,7 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         | NotBought::MixedCurrencies
         | NotBought::NotDelivered
         | NotBought::NotDeliveredBy(_)
+        | NotBought::NoPostcode
         | NotBought::NotPayable => "invalid",
         NotBought::Unavailable(_) | NotBought::Stale => "unavailable",
         NotBought::Busy(_) => "busy",
@@ -81,7 +82,7 @@ fn too_much_held(held: &TooMuchHeld) -> Problem {
 }
 
 /// Has the new quote, and the lines whose prices changed.
-fn price_changed(lines: &[CartLine], quote: &CheckoutQuote, used_up: &[String]) -> Problem {
+fn price_changed(lines: &[CartLine], quote: &QuoteResponse, used_up: &[String]) -> Problem {
     let detail = match used_up {
         [] => messages::quote_outdated(),
         names => format!(
@@ -153,8 +154,13 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         NotBought::PriceChanged {
             lines,
             quote,
+            rates_source,
             used_up,
-        } => price_changed(&lines, &quote, &used_up).into(),
+        } => {
+            let mut quote = QuoteResponse::from(*quote);
+            quote.rates_source = rates_source;
+            price_changed(&lines, &quote, &used_up).into()
+        }
         NotBought::NotDelivered => {
             let reason = "no shipping method, or not the chosen one, delivers this cart to this address; choose another one";
             invalid("delivery_address", reason)
@@ -168,6 +174,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             let problem = invalid("delivery_address", &reason).0;
             problem.member("parts", &parts).into()
         }
+        NotBought::NoPostcode => invalid_field("delivery_address.postal_code", messages::empty()),
         NotBought::NotPayable => {
             let reason = "the shop does not offer this way to pay for this delivery; choose another one, or another delivery";
             invalid("way_to_pay", reason)
@@ -225,6 +232,10 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         .into(),
         NotBought::Unavailable(Service::Catalog) => {
             unavailable("the shop does not know its prices now; nothing was bought, try again")
+        }
+        NotBought::Unavailable(Service::QuoteHook) => {
+            let problem = unavailable(messages::quote_hook_unavailable()).0;
+            problem.member("reason", "quote_hook").into()
         }
         NotBought::Unavailable(Service::Inventory) => {
             unavailable("the inventory has no leader now, or waits to be reconciled; repeat the same request")

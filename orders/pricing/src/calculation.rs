@@ -125,8 +125,10 @@ fn quote_one_sub_order(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError
 
     let place = pick_up.as_ref().and_then(|place| taxed_at(place, cart));
     let mut taxes = tax::Taxes::new(cart, place.as_ref().unwrap_or(&cart.delivery));
-    // The hook's rates are for the shopper's address. They serve a pickup only where it has no others.
-    if place.is_none() || !taxes.has_rates() {
+    // The hook's rates are for the shopper's address. They serve a pickup only in the same region, and
+    // only if the place has no others.
+    let is_near = |place: &Place| place.covers(cart.address.as_ref().unwrap_or(&cart.delivery));
+    if place.is_none_or(|place| is_near(&place) && !taxes.has_rates()) {
         taxes.prefer(rates);
     }
     let priced = lines.iter().zip(candidates.deductions(&applied, &prices));

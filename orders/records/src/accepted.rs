@@ -5,7 +5,7 @@
 use std::{cell::RefCell, collections::BTreeSet};
 
 use inventory_api::{MAX_MEMO_BYTES, Memo, Reservation};
-use orders_api::{Address, Contact, Order, OrderLine, OrderStatus, order_number};
+use orders_api::{Address, Contact, Order, OrderLine, OrderStatus, RatesSource, order_number};
 use orders_pricing::{Priced, QuoteLine};
 use serde::{Deserialize, Serialize};
 use storefront_types::{IdempotencyKey, Money, OrderId, ShopperId, Sku};
@@ -37,6 +37,9 @@ pub struct AcceptedOrder {
     pub address: Address,
     /// The lines and what they cost.
     pub priced: Priced,
+    /// PostgreSQL has it as a member of the price.
+    #[serde(default, skip_serializing_if = "RatesSource::is_shop")]
+    pub rates_source: RatesSource,
     /// The title of each line.
     pub titles: Vec<String>,
     /// Goods that need no shipping, such as a course. PostgreSQL has them as a member of the price.
@@ -144,6 +147,7 @@ impl AcceptedOrder {
         other.wants_news = self.wants_news;
         other.return_urls.clone_from(&self.return_urls);
         other.priced.language.clone_from(&self.priced.language);
+        other.rates_source = self.rates_source;
         other.priced.names.clone_from(&self.priced.names);
         other.priced.time_zone.clone_from(&self.priced.time_zone);
         other

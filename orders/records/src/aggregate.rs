@@ -9,8 +9,8 @@ use std::collections::BTreeSet;
 use catalog_api::Supply;
 use orders_api::{
     Address, Contact, EffectState, HistoryEntry, Order, OrderDetail, OrderLine, OrderStatus,
-    Parcel, RefundBreakdown, RefundState, RefundedUnits, ReturnRequest, ReturnState, UnitsOf,
-    order_number,
+    Parcel, RatesSource, RefundBreakdown, RefundState, RefundedUnits, ReturnRequest, ReturnState,
+    UnitsOf, order_number,
 };
 use orders_outbox::Units;
 use orders_pricing::{Priced, QuoteLine};
@@ -36,6 +36,7 @@ pub struct OrderAggregate {
     pub id: OrderId,
     pub shopper: ShopperId,
     pub priced: Priced,
+    pub rates_source: RatesSource,
     pub placed_at: OffsetDateTime,
     pub state: OrderState,
     pub address: Address,
@@ -123,6 +124,7 @@ pub(crate) const ASKED_ORDER: &str = "
     select id, shopper_id, price, delivery_address, contact, contact_version, placed_at, recorded_at,
         (select jsonb_build_object('external_id', external_id, 'metadata', metadata) from order_own_fields where order_id = asked.id) as own_fields,
         coalesce(price -> 'no_shipping', '[]') as no_shipping,
+        coalesce(price -> 'rates_source', to_jsonb('shop'::text)) as rates_source,
         array(select title from order_item where order_id = asked.id and position > 0 order by position) as titles,
         array(select to_jsonb(done) from
             (select version, change, status, actor, reason, at from order_transition where order_id = asked.id) done
@@ -161,6 +163,7 @@ impl OrderAggregate {
     pub(crate) fn decode(order: &PgRow) -> Result<Self, sqlx::Error> {
         let Json::<Priced>(priced) = order.try_get("price")?;
         let Json::<BTreeSet<Sku>>(no_shipping) = order.try_get("no_shipping")?;
+        let Json(rates_source) = order.try_get("rates_source")?;
         let Json(address) = order.try_get("delivery_address")?;
         let contact: Option<Json<Contact>> = order.try_get("contact")?;
         let history: Vec<Json<TransitionRow>> = order.try_get("history")?;
@@ -173,6 +176,7 @@ impl OrderAggregate {
             state: OrderState::placed(&priced).with_services(&no_shipping),
             no_shipping,
             priced,
+            rates_source,
             placed_at: order.try_get("placed_at")?,
             address,
             contact: contact.map(|contact| contact.0),
@@ -237,6 +241,7 @@ impl OrderAggregate {
             id,
             shopper: order.shopper,
             priced: order.priced.clone(),
+            rates_source: order.rates_source,
             placed_at: order.placed_at(),
             state: OrderState::placed(&order.priced).with_services(&order.no_shipping),
             no_shipping: order.no_shipping.clone(),

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
+use orders_api::RatesSource;
 use orders_outbox::{Line, OrderEvent, OrderPlaced, OutboxRow};
 use orders_pricing::{Priced, QuoteLine};
 use serde::Serialize;
@@ -53,6 +54,8 @@ struct StoredPrice<'a> {
     priced: &'a Priced,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     no_shipping: &'a BTreeSet<Sku>,
+    #[serde(skip_serializing_if = "RatesSource::is_shop")]
+    rates_source: RatesSource,
 }
 
 /// The columns of `order_item`.
@@ -117,6 +120,7 @@ pub(crate) fn columns<'a>(
         let price = StoredPrice {
             priced: &content.priced,
             no_shipping: &content.no_shipping,
+            rates_source: content.rates_source,
         };
         orders.prices.push(json(serde_json::to_string(&price))?);
         orders.contacts.push(

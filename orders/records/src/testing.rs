@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use orders_api::{Address, Contact};
+use orders_api::{Address, Contact, RatesSource};
 use orders_pricing::{Line, Priced, Settings, quote};
 use storefront_types::{Currency, ShopperId};
 use time::OffsetDateTime;
@@ -70,6 +70,7 @@ pub fn accepted(shopper: u128, lines: &[(&str, u32, i64)]) -> AcceptedOrder {
             .collect(),
         no_shipping: BTreeSet::new(),
         priced,
+        rates_source: RatesSource::Shop,
         codes: Vec::new(),
         placed_at_ms: 1_000,
         payment: None,

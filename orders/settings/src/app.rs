@@ -24,4 +24,6 @@ pub struct App {
     /// Whether the payment provider can charge a currency.
     pub takes_currency: fn(Currency) -> bool,
     pub catalog: CatalogClient,
+    /// The quote hook may have a private, unencrypted URL.
+    pub allows_private_hook: bool,
 }

@@ -1,9 +1,11 @@
-//! The merchant's settings: markets, taxes, shipping, discounts, the business, and assistants.
+//! The merchant's settings: markets, taxes, shipping, discounts, the quote hook, the business, and
+//! assistants.
 
 mod app;
 mod assistants;
 mod business;
 mod jobs;
+mod quote_hook;
 mod routes;
 mod store;
 
@@ -11,5 +13,6 @@ pub use app::App;
 pub use assistants::AssistantStore;
 pub use business::{BusinessStore, Known};
 pub use jobs::{start_early_jobs, start_jobs};
+pub use quote_hook::{HookEndpoint, OnFailure};
 pub use routes::routes;
 pub use store::{CurrentSettings, SettingStore};

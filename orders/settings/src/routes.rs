@@ -9,6 +9,7 @@ mod order_limits;
 mod price_rules;
 mod pricing;
 mod pricing_openapi;
+mod quote_hook;
 
 use std::sync::Arc;
 
@@ -25,6 +26,8 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(business::show, business::change))
         .routes(routes!(assistants::show, assistants::change))
         .routes(routes!(assistants::new_key))
+        .routes(routes!(quote_hook::show, quote_hook::change))
+        .routes(routes!(quote_hook::new_secret))
         .routes(routes!(audit::list))
         .routes(routes!(order_limits::list, order_limits::set))
         .merge(pricing_openapi::routes());

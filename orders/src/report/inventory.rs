@@ -5,7 +5,7 @@ use std::{pin::pin, time::Duration};
 
 use anyhow::bail;
 use inventory_api::{InstanceReport, InventoryClient, LeaderStatus};
-use orders_checkout::Carts;
+use orders_checkout::{Carts, QuoteHook};
 use orders_payments::Payments;
 use storefront_service::{Readiness, background_context, jobs::Job};
 use storefront_tls::{
@@ -34,6 +34,7 @@ pub(super) struct Reporter {
     inventory: InventoryClient,
     tls: Option<Tls>,
     payments: Payments,
+    hook: QuoteHook,
     carts: Carts,
     readiness: Readiness,
     is_far: watch::Sender<bool>,
@@ -42,7 +43,7 @@ pub(super) struct Reporter {
 impl Reporter {
     pub(super) fn new(
         (inventory, tls): (&InventoryClient, Option<Tls>),
-        (payments, carts): (&Payments, &Carts),
+        (payments, hook, carts): (&Payments, &QuoteHook, &Carts),
         readiness: &Readiness,
         is_far: watch::Sender<bool>,
     ) -> Self {
@@ -51,6 +52,7 @@ impl Reporter {
             inventory: inventory.clone().with_deadline(DEADLINE),
             tls,
             payments: payments.clone(),
+            hook: hook.clone(),
             carts: carts.clone(),
             readiness: readiness.clone(),
             is_far,
@@ -140,6 +142,7 @@ impl Reporter {
             let problem = ShopProblem::stopping_sales("provider_down", reason, "payments-refused");
             problems.push(problem);
         }
+        problems.extend(self.hook.problem());
         if self.carts.lacks_redis() && orders_db::is_unavailable() {
             let detail = "neither Redis nor PostgreSQL answers, so there are no carts";
             let problem = ShopProblem::stopping_sales("no_carts", detail, "redis-loss");

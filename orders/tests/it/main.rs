@@ -53,6 +53,7 @@ mod provider_rules;
 mod queries;
 mod query_bugs;
 mod queues;
+mod quote_hook;
 mod quotes;
 mod refund_amounts;
 mod refunded_cards;

@@ -15,6 +15,7 @@ use storefront_edge_traffic::{
     waiting_room::Deferred,
 };
 use storefront_service::in_current_context;
+use storefront_tls::failover::HasStatus;
 use storefront_types::{CallContext, Problem, ProblemType};
 
 use crate::storefront::Storefront;
@@ -111,6 +112,27 @@ fn waiting_room_response(Deferred { estimate, ticket }: &Deferred) -> Answer {
     }
 }
 
+/// An answer, as the retries see it.
+struct Attempted(Answer);
+
+impl HasStatus for Attempted {
+    /// A failure of the quote hook is as final as another price: the inventory has refused the request,
+    /// and each retry would call the hook again.
+    fn status(&self) -> StatusCode {
+        let Self(answer) = self;
+        let is_about_hook = |problem: Problem| {
+            let reason = problem.members.get("reason");
+            reason.is_some_and(|reason| reason == "quote_hook")
+        };
+        if answer.status == StatusCode::SERVICE_UNAVAILABLE
+            && serde_json::from_slice(&answer.body).is_ok_and(is_about_hook)
+        {
+            return StatusCode::CONFLICT;
+        }
+        answer.status
+    }
+}
+
 async fn send<'a>(
     shop: &'a Storefront,
     context: &CallContext,
@@ -136,7 +158,7 @@ async fn send<'a>(
             let call =
                 shop.upstream
                     .call(context, instance, target, &headers, body, attempt.timeout);
-            call.await
+            call.await.map(Attempted)
         }
     };
     let targets = || shop.upstream.targets(&shop.orders_for(headers));
@@ -158,6 +180,7 @@ async fn send<'a>(
         unanswered = isolation => Err(unanswered),
         answer = checkout_retries::send(targets, ask) => answer,
     };
+    let answer = answer.map(|Attempted(answer)| answer);
     answer.map_err(|unanswered| match unanswered {
         Unanswered::Unknown => Problem::new(ProblemType::UnknownOutcome).detail(
             "The order may have been placed. Repeat the same request: it cannot create a second order.",

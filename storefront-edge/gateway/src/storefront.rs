@@ -23,6 +23,9 @@ use crate::{
 /// Longest wait for carts, accounts and history.
 const ORDERS_TIMEOUT: Duration = Duration::from_secs(4);
 
+/// A quote hook may take 5 s.
+const QUOTE_TIMEOUT: Duration = Duration::from_secs(6);
+
 pub struct Storefront {
     pub region: Region,
     pub upstream: Upstream,
@@ -113,6 +116,10 @@ impl Storefront {
             paths::QUOTE => Repeat::IfUnanswered,
             _ => Repeat::of(&target.0),
         };
+        let timeout = match target.1 {
+            paths::QUOTE | paths::ESTIMATE => QUOTE_TIMEOUT,
+            _ => ORDERS_TIMEOUT,
+        };
         let ask = |instance| {
             self.upstream.call(
                 context,
@@ -120,7 +127,7 @@ impl Storefront {
                 target.clone(),
                 headers,
                 body.clone(),
-                ORDERS_TIMEOUT,
+                timeout,
             )
         };
         let answer = self.upstream.first_answer(&instances, repeat, ask).await;

@@ -138,10 +138,11 @@ impl CheckoutForm {
             country: self.country.trim().to_uppercase().parse().ok()?,
             region: given(&self.region),
             name: None,
-            line1: None,
-            line2: None,
-            city: None,
-            postal_code: given(&self.postal_code),
+            line1: given(&self.line1),
+            line2: given(&self.line2),
+            city: given(&self.city),
+            // Also a blank one, for which a quote hook waits.
+            postal_code: Some(self.postal_code.trim().to_owned()),
         };
         Some(QuoteRequest {
             delivery_address: destination,

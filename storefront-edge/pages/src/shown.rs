@@ -146,6 +146,11 @@ impl Shown {
         Some(format!("form-{}", &hash.to_hex()[..32]))
     }
 
+    pub(crate) fn with_nonce(mut self, nonce: Uuid) -> Self {
+        self.nonce = Some(nonce);
+        self
+    }
+
     pub(crate) fn quote_for(&self, way: &str) -> Option<&str> {
         let found = self.quotes.iter().find(|(known, _)| known.as_str() == way);
         found.map(|(_, id)| id.as_str())

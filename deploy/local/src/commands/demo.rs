@@ -54,7 +54,10 @@ impl Nodes<'_> {
         let shop = self.local_url(ProcessKind::Edge, &of.region)?;
         let dashboard = self.local_url(ProcessKind::Admin, &of.region)?;
         Ok(match of.kind {
-            ProcessKind::Orders => [vec![("SHOP_URL", shop)], self.payments_of(of)?].concat(),
+            ProcessKind::Orders => {
+                let private = ("ALLOW_PRIVATE_WEBHOOKS", "true".to_owned());
+                [vec![("SHOP_URL", shop), private], self.payments_of(of)?].concat()
+            }
             ProcessKind::Accounts => vec![("SHOP_URL", shop), ("ADMIN_URL", dashboard)],
             ProcessKind::Admin => vec![("ADMIN_URL", dashboard)],
             ProcessKind::Edge => vec![

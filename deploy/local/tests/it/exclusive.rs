@@ -25,6 +25,7 @@ mod month;
 mod own_names;
 mod pages;
 mod public_api;
+mod quote_hook;
 mod races;
 mod regions;
 mod released_answers;

@@ -26,6 +26,7 @@ use super::{
     line::{self, CartLine, ParkedCart},
     merge::{Register, Timestamps},
     named::{NO_CART, NamedCheckout},
+    rates::{self, QuotedRates, StoredRates},
     seen::Away,
 };
 
@@ -121,6 +122,9 @@ pub struct CartRecord {
     /// Only in an account's row: the cart of a guest who has just signed in.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) guest_backup: Option<Box<CartRecord>>,
+    /// The last responses of the quote hook. They outlast a change of the codes.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) rates: Vec<StoredRates>,
 }
 
 /// Missing units of a line.
@@ -169,6 +173,9 @@ pub struct CartQuote {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<Place>,
     pub priced: Priced,
+    /// `None` without a quote hook, and in a quote that a released version has written.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) rates: Option<QuotedRates>,
 }
 
 impl CartQuote {
@@ -218,6 +225,7 @@ impl Default for CartRecord {
             seen_before_join_ms: None,
             away: None,
             guest_backup: None,
+            rates: Vec::new(),
         }
     }
 }
@@ -285,6 +293,10 @@ impl CartRecord {
     pub(crate) fn changed(&mut self) {
         self.quote = None;
         self.lines.iter_mut().for_each(|line| line.old_price = None);
+    }
+
+    pub(crate) fn keep_rates(&mut self, new: &StoredRates) {
+        rates::keep(&mut self.rates, new);
     }
 
     /// The codes of discounts, and the ids of gift cards.
@@ -425,6 +437,7 @@ impl CartRecord {
                 self.shown_price = None;
                 self.codes.clear();
                 self.gift_cards.clear();
+                self.rates.clear();
                 self.via = None;
             }
         }

@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods};
+use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods, RatesSource};
 use orders_records::NewOrder;
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId, Problem};
@@ -99,6 +99,7 @@ pub enum NotBought {
         /// The lines with their old prices.
         lines: Vec<CartLine>,
         quote: Box<CheckoutQuote>,
+        rates_source: RatesSource,
         /// Coupons and gift cards that the inventory refused.
         used_up: Vec<String>,
     },
@@ -106,6 +107,8 @@ pub enum NotBought {
     NotDelivered,
     /// The sellers of these parts do not deliver to this address.
     NotDeliveredBy(Vec<PartGoods>),
+    /// The quote hook waits for the postcode.
+    NoPostcode,
     /// The shop does not offer this way to pay for this delivery.
     NotPayable,
     /// The shop no longer sells these.
@@ -149,6 +152,8 @@ impl From<NoQuote> for NotBought {
             NoQuote::NotDeliveredBy(parts) => Self::NotDeliveredBy(parts),
             NoQuote::NotPayable => Self::NotPayable,
             NoQuote::Invalid => Self::TooLarge,
+            NoQuote::NoRates => Self::Unavailable(Service::QuoteHook),
+            NoQuote::NoPostcode => Self::NoPostcode,
         }
     }
 }
@@ -174,6 +179,12 @@ impl Checkouts {
         self.carts.begin_shopper_request();
         self.carts.recent_guest = claims.recent_guest(self.carts.clock.date());
         self
+    }
+
+    /// Returns whether a time, in seconds since the Unix epoch, is less than `valid` ago.
+    pub(crate) fn is_fresh(&self, at_s: i64, valid: Duration) -> bool {
+        let age = u64::try_from(self.carts.clock.now_s() - at_s).unwrap_or_default();
+        Duration::from_secs(age) < valid
     }
 
     /// Continues the cart without the lines of a decided checkout.

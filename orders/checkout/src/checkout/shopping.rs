@@ -7,3 +7,4 @@ mod hold;
 pub(crate) mod join;
 mod lines;
 pub(crate) mod price;
+mod rates;

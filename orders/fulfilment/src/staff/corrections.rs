@@ -4,8 +4,8 @@ use std::{collections::BTreeMap, sync::Arc};
 
 use axum::extract::{Path, State};
 use http::HeaderMap;
-use orders_api::{Address, Contact, OrderDetail, messages, paths::admin};
-use orders_checkout::{checked_contact, lines};
+use orders_api::{Address, Contact, OrderDetail, RatesSource, messages, paths::admin};
+use orders_checkout::{CartRecord, checked_contact, destination, lines, not_bought};
 use orders_http::{Answer, database_failed};
 use orders_pricing::{DeliveryPlace, Settings};
 use orders_records::{OrderAggregate, OrderCommand, TransitionRequest};
@@ -29,6 +29,54 @@ use crate::{
 };
 
 impl App {
+    /// The goods of an order at today's prices.
+    async fn goods_of(
+        &self,
+        context: &CallContext,
+        order: &OrderAggregate,
+    ) -> Result<CartRecord, ProblemResponse> {
+        let quote = &order.priced.quote;
+        let units: Vec<_> = quote
+            .lines
+            .iter()
+            .map(|line| (line.sku.clone(), line.quantity))
+            .collect();
+        self.cart(context, &units, Some(quote.currency)).await
+    }
+
+    /// Refuses an address with another tax or shipping price.
+    async fn check_move(
+        &self,
+        context: &CallContext,
+        order: &OrderAggregate,
+        address: &Address,
+    ) -> Result<(), ProblemResponse> {
+        let from = place_of(self, &order.address).await?;
+        let to = place_of(self, address).await?;
+        let is_same_country = from.taxes.country == to.taxes.country;
+        let has_moved = from != to || order.address.postal_code != address.postal_code;
+        let is_by_hook =
+            order.rates_source == RatesSource::Hook && self.checkouts.quotes.hook.is_on();
+        let (field, is_same) = if is_same_country && has_moved && is_by_hook {
+            let goods = self.goods_of(context, order).await?;
+            let checkouts = self.checkouts.with_context(context.clone());
+            let to = destination(to.taxes.country, address);
+            let is_same =
+                Box::pin(checkouts.has_same_tax_at(&goods, &order.priced.quote, to)).await;
+            ("delivery_address.postal_code", is_same.map_err(not_bought)?)
+        } else {
+            let field = match is_same_country {
+                true => "delivery_address.region",
+                false => "delivery_address.country",
+            };
+            (field, self.costs_the_same(context, order, from, to).await?)
+        };
+        match is_same {
+            true => Ok(()),
+            false => Err(invalid_field(field, messages::address_changes_price())),
+        }
+    }
+
     /// Returns whether tax and shipping are the same at both places. The order keeps the price that
     /// its shopper accepted, so both are compared at today's prices.
     pub(crate) async fn costs_the_same(
@@ -51,12 +99,7 @@ impl App {
             return Ok(true);
         }
         let quote = &order.priced.quote;
-        let units: Vec<_> = quote
-            .lines
-            .iter()
-            .map(|line| (line.sku.clone(), line.quantity))
-            .collect();
-        let lines = lines(&self.cart(context, &units, Some(quote.currency)).await?);
+        let lines = lines(&self.goods_of(context, order).await?);
         let price = |place| {
             let now = OffsetDateTime::now_utc();
             let cart = settings.cart(now, quote.currency, Some(place), lines.clone(), Vec::new());
@@ -168,16 +211,8 @@ pub(crate) async fn change(
             (contact.transpose()?, before.delivery_address)
         } else {
             let request = request(after.delivery_address, after.contact)?;
-            let from = place_of(&app, &before.delivery_address).await?;
-            let to = place_of(&app, &request.delivery_address).await?;
-            let field = match from.taxes.country == to.taxes.country {
-                true => "delivery_address.region",
-                false => "delivery_address.country",
-            };
-            if !app.costs_the_same(&context, &found, from, to).await? {
-                let reason = messages::address_changes_price();
-                return Err(invalid_field(field, reason));
-            }
+            app.check_move(&context, &found, &request.delivery_address)
+                .await?;
             (request.contact, request.delivery_address)
         };
         if contact != found.contact || address != found.address {

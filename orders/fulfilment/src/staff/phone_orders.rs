@@ -5,11 +5,15 @@ use std::{collections::BTreeMap, sync::Arc};
 use axum::extract::State;
 use http::{HeaderMap, StatusCode};
 use orders_api::{
-    Address, Billing, CheckoutQuote, CheckoutRequest, Contact, Destination, Order, QuoteRequest,
-    UnitsOf, WayToPay, messages, paths::admin,
+    Address, Billing, CheckoutRequest, Contact, Order, QuoteRequest, QuoteResponse, UnitsOf,
+    WayToPay, messages, paths::admin,
+};
+use orders_checkout::{
+    Bought, CartError, CartRecord, NotBought, Owner, checked, destination, not_bought, respond,
 };
 use orders_checkout::{Bought, CartError, CartRecord, Owner, checked, not_bought};
 use orders_http::{Answer, database_failed, no_such_order, required_key, unavailable};
+use orders_http::{Answer, database_failed, required_key, unavailable};
 use orders_payments::Payments;
 use orders_pricing::{Id, Place};
 use orders_records::FieldsClaim;
@@ -28,6 +32,9 @@ use crate::{app::App, redaction::check_may_set_contact, staff_view::with_amounts
 /// No region has this name, so every instance reads these carts from PostgreSQL. A request that is
 /// repeated in another region finds the same cart.
 const HOME: &str = "phone";
+
+/// No price has this id. So the checkout only finds the order of its key, or makes a quote.
+const NO_QUOTE: &str = "none";
 
 /// An order that a customer gives by phone and pays later, for example by bank transfer.
 #[derive(Debug, Deserialize, ToSchema)]
@@ -97,6 +104,14 @@ pub(crate) fn place(address: &Address) -> Result<Place, ProblemResponse> {
     Ok(place.with_code())
 }
 
+fn owner_of(name: &str) -> Result<Owner, ProblemResponse> {
+    let hash = Sha256::digest(name);
+    Ok(Owner {
+        shopper: ShopperId::new(Uuid::new_v8(std::array::from_fn(|at| hash[at]))),
+        home: HOME.parse().map_err(|_| ProblemType::Internal)?,
+    })
+}
+
 impl App {
     /// Makes sure before the purchase that its order can have these fields.
     async fn claim(&self, shopper: ShopperId, own: &OwnFields) -> Result<(), ProblemResponse> {
@@ -158,10 +173,14 @@ impl App {
 
 /// Takes an order by phone through the usual checkout, without a payment provider. Staff record the
 /// payment when the money arrives.
+///
+/// With a quote hook, an order needs the rates of an earlier request. Without them, it gets
+/// `409 price-changed` with the quote; repeat it to buy at that price.
 #[utoipa::path(post, path = admin::ORDERS, extensions(("x-permission" = json!("sell"))), request_body = PhoneOrder,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
     responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 404, body = Problem)))]
     responses((status = 200, body = CheckoutQuote), (status = 201, body = TakenOrder), (status = 202, body = TakenOrder), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = QuoteResponse), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
 pub(crate) async fn create(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -193,12 +212,7 @@ pub(crate) async fn create(
     checkouts.needs_payment_method = false;
     checkouts.time_zone = Some(app.business.zone());
     // Each request has a customer of its own, so that a repetition finds the cart.
-    let hash = Sha256::digest(format!("order by phone {staff} {}", key.as_str()));
-    let shopper = ShopperId::new(Uuid::new_v8(std::array::from_fn(|at| hash[at])));
-    let owner = Owner {
-        shopper,
-        home: HOME.parse().map_err(|_| ProblemType::Internal)?,
-    };
+    let owner = owner_of(&format!("order by phone {staff} {}", key.as_str()))?;
     let fill = |cart: &mut CartRecord| {
         match cart.checkout_of(&key) {
             _ if cart.lines == goods.lines => {}
@@ -214,28 +228,26 @@ pub(crate) async fn create(
         let sold = orders_checkout::lines(&goods);
         check_may_set_contact(sold.iter().any(|line| line.supply.is_digital()))?;
     }
+    let address = &request.delivery_address;
+    let wanted = QuoteRequest {
+        delivery_address: destination(place(address)?.country, address),
+        shipping_method: order.shipping_method,
+        seller_methods: BTreeMap::new(),
+        way_to_pay: order.way_to_pay,
+    };
+    // It keeps the rates of the quote hook, because the order may have another key than its quote.
+    let rated = json!([address, lines, order.currency]);
+    let shared = owner_of(&format!("rates by phone {staff} {rated}"))?;
     if !cart.lines.is_empty() {
-        let Place { country, region } = place(&request.delivery_address)?;
-        let to = Destination {
-            country,
-            region,
-            name: None,
-            line1: None,
-            line2: None,
-            city: None,
-            postal_code: Some(request.delivery_address.postal_code.clone()),
-        };
-        let wanted = QuoteRequest {
-            delivery_address: to,
-            shipping_method: order.shipping_method,
-            seller_methods: BTreeMap::new(),
-            way_to_pay: order.way_to_pay,
-        };
-        match checkouts.quote(&owner, cart, wanted).await {
-            Ok(quote) if order.only_price => return Ok(private(StatusCode::OK, &quote)),
-            Ok(quote) => request.quote_id = Some(quote.quote_id),
-            Err(reason) => return Err(not_bought(reason)),
+        let cart = checkouts.copy_rates(&shared, &owner).await?.unwrap_or(cart);
+        if order.only_price {
+            let quote = checkouts.quote_response(&owner, cart, wanted).await;
+            checkouts.copy_rates(&owner, &shared).await?;
+            return Ok(private(StatusCode::OK, &quote.map_err(not_bought)?));
         }
+        let known = checkouts.quote_at_known_rates(&owner, cart, wanted.clone());
+        let known = known.await.map_err(not_bought)?;
+        request.quote_id = Some(known.map_or(NO_QUOTE.to_owned(), |known| known.quote.quote_id));
     }
     let has_claim = !own.is_empty();
     if has_claim {
@@ -249,6 +261,16 @@ pub(crate) async fn create(
     let bought = checkouts
         .run_for_goods(&owner, key.clone(), request, (goods.units(), &choices))
         .await;
+    if lacks_rates && let Err(NotBought::PriceChanged { quote, .. }) = &mut bought {
+        checkouts.copy_rates(&owner, &shared).await?;
+        // The refusal has the price of the cheapest method.
+        let cart = checkouts.carts.load(&owner).await?.record;
+        match checkouts.quote_at_known_rates(&owner, cart, wanted).await {
+            Ok(Some(chosen)) => **quote = chosen.quote,
+            Ok(None) => {}
+            Err(reason) => bought = Err(reason),
+        }
+    }
     match bought.map_err(not_bought) {
         Ok(Bought::Placed(order)) => {
             let author = staff.to_string();
@@ -276,5 +298,29 @@ pub(crate) async fn create(
             }
             Err(refusal)
         }
+    let lacks_rates = request.quote_id.as_deref() == Some(NO_QUOTE);
+    let mut bought = checkouts
+        .clone()
+        .run_for_goods(&owner, key.clone(), request, (goods.units(), &choices))
+        .await;
+    if lacks_rates && let Err(NotBought::PriceChanged { quote, .. }) = &mut bought {
+        checkouts.copy_rates(&owner, &colleague).await?;
+        // The refusal has the price of the cheapest method.
+        let cart = checkouts.carts.load(&owner).await?.record;
+        let chosen = checkouts.quote_at_known_rates(&owner, cart, wanted).await;
+        if let Some(chosen) = chosen.map_err(not_bought)? {
+            **quote = chosen.quote;
+        }
+    }
+    if let Ok(Bought::Placed(order)) = &bought {
+        app.states
+            .add_note(
+                order.id,
+                key.as_str(),
+                &staff.to_string(),
+                "Took this order by phone.",
+            )
+            .await
+            .map_err(database_failed)?;
     }
 }

@@ -66,8 +66,13 @@ fn the_tables_supply_what_the_hook_leaves_out() {
 
 #[test]
 fn a_pickup_has_the_rates_of_its_place_if_the_shop_knows_them() {
-    let unknown = cart(|cart| cart["shipping_method"] = json!("store"));
-    assert_eq!(line_rates(&quoted(unknown, &express())), [0, 88_750]);
+    let far = cart(|cart| cart["shipping_method"] = json!("store"));
+    assert_eq!(line_rates(&quoted(far, &express())), [0, 0]);
+    let near = cart(|cart| {
+        cart["shipping_method"] = json!("store");
+        cart["delivery"]["region"] = json!("NJ");
+    });
+    assert_eq!(line_rates(&quoted(near, &express())), [0, 88_750]);
     let known = cart(|cart| {
         cart["shipping_method"] = json!("store");
         cart["tax_rates"][0] =

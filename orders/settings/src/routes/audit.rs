@@ -20,6 +20,7 @@ use crate::app::App;
 fn permission_for(kind: &str) -> Option<Permission> {
     match kind {
         "discount" => Some(Permission::Discounts),
+        "quote_hook" => Some(Permission::ApiKeys),
         "giftcard" => Some(Permission::GiftCards),
         "bank_account" | "seller_terms" | "payout_hold" => Some(Permission::Payouts),
         _ => None,

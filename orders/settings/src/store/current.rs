@@ -1,6 +1,9 @@
 //! The settings in memory, for quotes.
 
-use std::{sync::Arc, time::Duration};
+use std::{
+    sync::{Arc, PoisonError, RwLock},
+    time::Duration,
+};
 
 use orders_db::{DatabaseError, Wakeup};
 use orders_pricing::{Names, Setting, Settings};
@@ -9,6 +12,7 @@ use storefront_service::jobs::{Job, skip_failed};
 use tokio::sync::watch;
 
 use super::{MARK, SettingStore, names};
+use crate::quote_hook::{self, HookEndpoint};
 
 /// A changed price rule counts everywhere after this time.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -22,10 +26,21 @@ const COPY: &str = "price-settings";
 /// Older versions read [`COPY`], and refuse names in it.
 const COPY_OF_NAMES: &str = "price-setting-names";
 
+/// Older versions do not write it.
+const COPY_OF_HOOK: &str = "price-setting-hook";
+
+/// What one read of PostgreSQL, or of the copy, returns.
+struct Loaded {
+    settings: Vec<Setting>,
+    names: Names,
+    hook: Option<HookEndpoint>,
+}
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct CurrentSettings {
     settings: Arc<watch::Sender<Option<Arc<Settings>>>>,
+    hook: Arc<RwLock<Option<Arc<HookEndpoint>>>>,
     store: SettingStore,
     redis: ConnectionManager,
 }
@@ -34,6 +49,7 @@ impl CurrentSettings {
     pub fn new(store: SettingStore, redis: ConnectionManager) -> Self {
         Self {
             settings: Arc::new(watch::Sender::new(None)),
+            hook: Arc::default(),
             store,
             redis,
         }
@@ -48,6 +64,12 @@ impl CurrentSettings {
         let known =
             tokio::time::timeout(FIRST_LOAD_TIMEOUT, settings.wait_for(Option::is_some)).await;
         known.ok()?.ok()?.clone()
+    }
+
+    /// The quote hook, if the shop has one. It is known as soon as [`Self::get`] returns settings.
+    pub fn hook(&self) -> Option<Arc<HookEndpoint>> {
+        let hook = self.hook.read().unwrap_or_else(PoisonError::into_inner);
+        hook.clone()
     }
 
     /// Never ends.
@@ -65,10 +87,10 @@ impl CurrentSettings {
                     Ok((0, _)) => {}
                     Err(error) if last.is_none() && error.is_missing_table() => {}
                     Ok(mark) => {
-                        let (settings, names) = self.load().await?;
+                        let loaded = self.load().await?;
                         last = Some(mark);
-                        self.keep_copy(&settings, &names).await;
-                        self.replace(settings, &names);
+                        self.keep_copy(&loaded).await;
+                        self.replace(loaded);
                     }
                     Err(error) => return Err(error),
                 }
@@ -86,45 +108,70 @@ impl CurrentSettings {
         }
     }
 
-    async fn load(&self) -> Result<(Vec<Setting>, Names), DatabaseError> {
-        let settings = self.store.load().await?;
-        Ok((settings, names::all(&self.store.sql).await?))
+    async fn load(&self) -> Result<Loaded, DatabaseError> {
+        Ok(Loaded {
+            settings: self.store.load().await?,
+            names: names::all(&self.store.sql).await?,
+            hook: quote_hook::endpoint(&self.store.sql).await?,
+        })
     }
 
-    fn replace(&self, settings: Vec<Setting>, names: &Names) {
+    fn replace(&self, loaded: Loaded) {
+        let Loaded {
+            settings,
+            names,
+            hook,
+        } = loaded;
+        // First, so that no quote sees the settings without their hook.
+        *self.hook.write().unwrap_or_else(PoisonError::into_inner) = hook.map(Arc::new);
         let named = settings.into_iter().map(|setting| names.add_to(setting));
         self.settings.send_replace(Some(Arc::new(named.collect())));
     }
 
     /// Redis may have lost its data since the last change.
     async fn restore_copy(&self) {
+        let keys = [COPY, COPY_OF_NAMES, COPY_OF_HOOK];
         if self
             .redis
             .clone()
-            .exists::<_, usize>(&[COPY, COPY_OF_NAMES])
+            .exists::<_, usize>(&keys)
             .await
-            .is_ok_and(|copies| copies < 2)
-            && let Ok((settings, names)) = self.load().await
+            .is_ok_and(|copies| copies < keys.len())
+            && let Ok(loaded) = self.load().await
         {
-            self.keep_copy(&settings, &names).await;
+            self.keep_copy(&loaded).await;
         }
     }
 
-    async fn keep_copy(&self, settings: &[Setting], names: &Names) {
-        let settings = serde_json::to_string(settings).unwrap_or_default();
-        let names = serde_json::to_string(names).unwrap_or_default();
-        let copies = [(COPY, settings), (COPY_OF_NAMES, names)];
+    async fn keep_copy(&self, loaded: &Loaded) {
+        let copies = [
+            (COPY, serde_json::to_string(&loaded.settings)),
+            (COPY_OF_NAMES, serde_json::to_string(&loaded.names)),
+            (COPY_OF_HOOK, serde_json::to_string(&loaded.hook)),
+        ];
+        let copies = copies.map(|(key, copy)| (key, copy.unwrap_or_default()));
         let kept = self.redis.clone().mset::<_, _, ()>(&copies).await;
         skip_failed("the copy in Redis", kept);
     }
 
+    /// One command, because a failed read of the hook alone would look like a shop without one.
     async fn read_copy(&mut self) {
-        let copy: Option<String> = self.redis.get(COPY).await.unwrap_or_default();
-        if let Some(settings) = copy.and_then(|copy| serde_json::from_str(&copy).ok()) {
+        let mut read = redis::cmd("MGET");
+        read.arg(COPY).arg(COPY_OF_NAMES).arg(COPY_OF_HOOK);
+        let copies = read.query_async(&mut self.redis).await;
+        let (settings, names, hook): (Option<String>, Option<String>, Option<String>) =
+            copies.unwrap_or_default();
+        if let Some(settings) = parsed(settings) {
             tracing::info!("PostgreSQL does not answer; using Redis's copy of the price settings");
-            let names: Option<String> = self.redis.get(COPY_OF_NAMES).await.unwrap_or_default();
-            let names = names.and_then(|names| serde_json::from_str::<Names>(&names).ok());
-            self.replace(settings, &names.unwrap_or_default());
+            self.replace(Loaded {
+                settings,
+                names: parsed(names).unwrap_or_default(),
+                hook: parsed(hook),
+            });
         }
     }
+}
+
+fn parsed<T: serde::de::DeserializeOwned>(copy: Option<String>) -> Option<T> {
+    serde_json::from_str(&copy?).ok()
 }

@@ -19,7 +19,7 @@ use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{context, value::Serde};
 use orders_api::{
     Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NextAction, Order, PartGoods,
-    QuoteResponse, RESPOND_ASYNC, WANTS_NEWS_HEADER, paths,
+    QuoteResponse, RESPOND_ASYNC, RatesSource, WANTS_NEWS_HEADER, paths,
 };
 use serde::de::DeserializeOwned;
 use storefront_edge_gateway::{
@@ -34,6 +34,7 @@ use storefront_edge_traffic::{
 use storefront_service::Context;
 use storefront_types::{CallContext, OrderId, Problem, ProblemType};
 use texts::region;
+use uuid::Uuid;
 
 use super::{
     cart_pages::{self, RefusedCode},
@@ -214,13 +215,15 @@ struct NoPrice {
     text: Option<Text>,
     /// Sub-orders whose sellers do not deliver to the address.
     undelivered: Vec<PartGoods>,
+    /// A quote hook waits for the postcode.
+    has_hook: bool,
 }
 
 impl From<Text> for NoPrice {
     fn from(text: Text) -> Self {
         Self {
             text: Some(text),
-            undelivered: Vec::new(),
+            ..Self::default()
         }
     }
 }
@@ -243,6 +246,12 @@ async fn quote(
             Ok(answer) => forms::problem_of(&answer),
             Err(problem) => problem,
         };
+        if names(&problem, "delivery_address.postal_code") {
+            return Err(NoPrice {
+                has_hook: true,
+                ..NoPrice::default()
+            });
+        }
         // Another payment method may fit this delivery.
         if names(&problem, "way_to_pay") {
             match request.way_to_pay.take() {
@@ -346,6 +355,7 @@ async fn page_of(
     let mut changed = Vec::new();
     let mut unused = Vec::new();
     let mut no_price = NoPrice::default();
+    let mut has_hook = false;
     let before = form.shown();
     if feedback.keeps_price {
         cart = before.into_cart(cart);
@@ -376,8 +386,10 @@ async fn page_of(
             Ok(QuoteResponse {
                 quote,
                 unused_codes,
+                rates_source,
                 ..
             }) => {
+                has_hook = !rates_source.is_shop();
                 unused = unused_codes;
                 if feedback.note.is_some() {
                     changed = cost::changes(&before.price, &quote);
@@ -386,6 +398,7 @@ async fn page_of(
             }
             Err(reason) => {
                 feedback.note = feedback.note.map(|note| reason.text.unwrap_or(note));
+                has_hook = reason.has_hook;
                 no_price = reason;
             }
         }
@@ -403,7 +416,7 @@ async fn page_of(
         .into_iter()
         .map(|code| RefusedCode::unused(code, is_guest));
     let content = context! {
-        unused_codes => Serde(unused.collect::<Vec<_>>()),
+        unused_codes => Serde(unused.collect::<Vec<_>>()), has_hook,
         deliver_to => Serde(form.normalized_address()), has_billing => form.request().billing.is_some(), refused_code => Serde(feedback.refused_code),
         is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known => form.is_complete() && feedback.wrong.is_empty(), form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
         changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy,
@@ -475,14 +488,16 @@ async fn buy_if_complete(
         };
         return page(shop, context, headers, form, feedback).await;
     }
-    buy(shop, context, headers, form, false).await
+    buy(shop, context, headers, form, Occasion::Submitted).await
 }
 
 /// The new quote in a refusal, unless the page needs a better one: it names no quotes for other
 /// payment methods, and a released `orders` replaces the chosen shipping methods by the cheapest.
+/// After a fallback, a better one would wait for the quote hook again.
 fn quote_of(problem: &Problem, form: &CheckoutForm) -> Option<CheckoutQuote> {
-    let quote: CheckoutQuote = member(problem, "quote")?;
-    (quote.ways_to_pay.len() < 2 && form.has_methods_of(&quote)).then_some(quote)
+    let new: QuoteResponse = member(problem, "quote")?;
+    let is_complete = new.quote.ways_to_pay.len() < 2 && form.has_methods_of(&new.quote);
+    (is_complete || new.rates_source == RatesSource::Fallback).then_some(new.quote)
 }
 
 /// The payment provider sends the shopper here. Repeats the checkout, which then finds the payment.
@@ -506,7 +521,7 @@ pub(super) async fn return_from_payment(
             return html::private(&shop, StatusCode::OK, "payment-of-guest.html", context! {});
         }
     }
-    buy(&shop, &context, &headers, form, true).await
+    buy(&shop, &context, &headers, form, Occasion::BackFromPayment).await
 }
 
 /// What became of the form's cart.
@@ -559,12 +574,30 @@ fn too_late(order: OrderId, live: Option<&Cart>) -> Response {
     }
 }
 
+/// Why the edge sends a checkout.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Occasion {
+    Submitted,
+    /// The form has just been refused for lack of rates, and its price has not changed.
+    RatesRenewed,
+    BackFromPayment,
+}
+
+/// Returns whether a checkout has only fetched rates from the quote hook, such as for a street that was
+/// typed after the quote, and they give the very price that the form names.
+fn has_only_renewed_rates(problem: &Problem, form: &CheckoutForm) -> bool {
+    problem.kind() == Some(ProblemType::PriceChanged)
+        && member::<QuoteResponse>(problem, "quote").is_some_and(|new| {
+            !new.rates_source.is_shop() && form.quote_id.as_ref() == Some(&new.quote.quote_id)
+        })
+}
+
 async fn buy(
     shop: &Shop,
     context: &CallContext,
     headers: &HeaderMap,
     form: CheckoutForm,
-    was_at_provider: bool,
+    occasion: Occasion,
 ) -> Response {
     let mut asked = json_headers(headers);
     asked.insert("prefer", HeaderValue::from_static(RESPOND_ASYNC));
@@ -610,7 +643,13 @@ async fn buy(
         }
         .to_owned();
         let form = CheckoutForm { as_guest, ..form };
-        return payment(shop, &form, &url, !was_at_provider);
+        return payment(shop, &form, &url, occasion != Occasion::BackFromPayment);
+    }
+    if occasion == Occasion::Submitted && has_only_renewed_rates(&problem, &form) {
+        // A new key, because a clock that lags could date this request before the refusal.
+        let seen = form.shown().with_nonce(Uuid::new_v4()).to_string();
+        let form = CheckoutForm { seen, ..form };
+        return Box::pin(buy(shop, context, headers, form, Occasion::RatesRenewed)).await;
     }
     let feedback = Feedback {
         status: html::status_of(&problem),

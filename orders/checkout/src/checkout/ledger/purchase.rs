@@ -18,6 +18,7 @@ use crate::cart::order_id;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Service {
     Catalog,
+    QuoteHook,
     Inventory,
     Payments,
     Database,

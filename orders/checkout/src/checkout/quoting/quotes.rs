@@ -8,25 +8,28 @@ use std::{
 
 use futures_util::future::join_all;
 use orders_api::{
-    CheckoutQuote, Deduction, PartGoods, PaymentOffer, PaymentQuote, QuotedLine, ShippingOffer,
+    CheckoutQuote, Deduction, Destination, PartGoods, PaymentOffer, PaymentQuote, QuotedLine,
+    RatesSource, ShippingOffer,
 };
 use orders_payments::Payments;
 use orders_pricing::{
     Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Names, Offer, Priced, PricingError,
-    Settings, Subject, Wanted, WayOffer, WaysToPay, coupon_sku, gift_card_sku,
+    Rates, Settings, Subject, Wanted, WayOffer, WaysToPay, coupon_sku, gift_card_sku,
 };
 use orders_records::EnteredCard;
 use storefront_types::{CallContext, Currency, Money, OrderId, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
 use super::{
+    hook_request::HookRequest,
     known_customers::KnownCustomers,
     own_units::OwnUnits,
     quote_id::{MethodTags, id_of},
 };
 use crate::{
-    cart::{CartLine, CartQuote, CartRecord, Clock, Shortage},
+    cart::{CartLine, CartQuote, CartRecord, Clock, QuotedRates, Shortage, StoredRates},
     ports::{Inventory, Orders, PriceSettings},
+    quote_hook::QuoteHook,
 };
 
 /// Why a cart has no price.
@@ -43,6 +46,10 @@ pub enum NoQuote {
     NotPayable,
     /// The cart or a setting is out of bounds.
     Invalid,
+    /// The shop has a quote hook, and no rates of it for this cart and address.
+    NoRates,
+    /// The quote hook waits for the postcode.
+    NoPostcode,
 }
 
 impl From<PricingError> for NoQuote {
@@ -60,6 +67,10 @@ impl From<PricingError> for NoQuote {
 pub struct Choice {
     /// By default, the country of the market.
     pub delivery: Option<DeliveryPlace>,
+    /// The address of `delivery`, for the quote hook.
+    pub(crate) address: Option<Box<Destination>>,
+    /// The responses of the quote hook that this price may use.
+    pub(crate) rates: Vec<StoredRates>,
     /// By default, the cheapest method.
     pub method: Option<Id>,
     /// By default, the cheapest method of each seller.
@@ -76,10 +87,25 @@ pub struct Choice {
     pub(crate) ignores_shipping: bool,
 }
 
+/// Everything that a price was calculated from.
+pub(crate) struct Input {
+    cart: Cart,
+    rates: Rates,
+    /// `None` without a quote hook.
+    pub(crate) of_hook: Option<QuotedRates>,
+}
+
+impl Input {
+    pub(crate) fn rates_source(&self) -> RatesSource {
+        QuotedRates::source_of(self.of_hook.as_ref())
+    }
+}
+
 /// Cheap to clone.
 #[derive(Clone)]
 pub struct Quotes {
     pub settings: Arc<dyn PriceSettings>,
+    pub hook: QuoteHook,
     pub inventory: Arc<dyn Inventory>,
     pub payments: Payments,
     pub orders: Arc<dyn Orders>,
@@ -103,15 +129,37 @@ impl Quotes {
         Ok(priced)
     }
 
-    /// Like [`Self::price`]. Also returns everything that the price was calculated from.
+    /// What the quote hook gets for this cart and address. `None` without a hook.
+    pub(crate) async fn hook_request(
+        &self,
+        cart: &CartRecord,
+        choice: &Choice,
+    ) -> Result<Option<(HookRequest, Cart)>, NoQuote> {
+        if choice.address.is_none() || !self.hook.is_on() {
+            return Ok(None);
+        }
+        let settings = self.settings.get().await.ok_or(NoQuote::Unavailable)?;
+        let input = arrange(&settings, cart, choice.delivery.clone(), self.clock.date())?;
+        let request = HookRequest::of(&self.hook, &input, choice.address.as_deref());
+        Ok(request.map(|request| (request, input)))
+    }
+
+    /// Like [`Self::price`]. It never calls the quote hook, and prices no address without its rates.
     pub(crate) async fn price_with_input(
         &self,
         context: &CallContext,
         cart: &CartRecord,
         choice: Choice,
-    ) -> Result<(Priced, Cart), NoQuote> {
+    ) -> Result<(Priced, Input), NoQuote> {
         let settings = self.settings.get().await.ok_or(NoQuote::Unavailable)?;
         let mut input = arrange(&settings, cart, choice.delivery, self.clock.date())?;
+        let stored = match HookRequest::of(&self.hook, &input, choice.address.as_deref()) {
+            Some(request) => Some(request.find(choice.rates).ok_or(NoQuote::NoRates)?),
+            None => None,
+        };
+        let of_hook = stored.as_ref().map(StoredRates::quoted);
+        let rates = stored.and_then(|stored| stored.rates).unwrap_or_default();
+        rates.replace_methods(&mut input);
         input.shipping_method = choice.method;
         input.seller_methods = choice.seller_methods;
         input.payment = choice.payment;
@@ -176,7 +224,8 @@ impl Quotes {
         if let Some(methods) = &choice.quoted_methods {
             methods.choose(&mut input);
         }
-        let quote = orders_pricing::quote(&input).map_err(|error| no_quote(error, &input, cart))?;
+        let quote = orders_pricing::quote_with_rates(&input, &rates);
+        let quote = quote.map_err(|error| no_quote(error, &input, cart))?;
         let is_applied = |id: &Id| {
             let used = |why: &orders_pricing::Explanation| {
                 why.subject == Subject::Discount(id.clone())
@@ -217,6 +266,11 @@ impl Quotes {
             via: None,
             names: Names::used(&input, &quote),
             quote,
+        };
+        let input = Input {
+            cart: input,
+            rates,
+            of_hook,
         };
         Ok((priced, input))
     }
@@ -340,14 +394,14 @@ fn arrange(
 }
 
 /// The ids of the quotes that differ from `priced` only in the way to pay.
-pub(crate) fn same_price(cart: OrderId, priced: &Priced, mut input: Cart) -> Vec<PaymentQuote> {
+pub(crate) fn same_price(cart: OrderId, priced: &Priced, mut input: Input) -> Vec<PaymentQuote> {
     let shown = &priced.quote;
     let fee = shown.pay_later.as_ref().map_or(0, |later| later.fee);
     let others = shown.ways_to_pay.iter();
     let others = others.filter(|offer| offer.fee == fee && offer.way != priced.way_to_pay());
     let quote_for = |offer: &WayOffer| {
-        input.payment.as_mut()?.way = Some(offer.way);
-        let quote = orders_pricing::quote(&input).ok()?;
+        input.cart.payment.as_mut()?.way = Some(offer.way);
+        let quote = orders_pricing::quote_with_rates(&input.cart, &input.rates).ok()?;
         // The provider's minimum charge can change these without a fee.
         let is_same = quote.lines == shown.lines
             && quote.total == shown.total
@@ -379,6 +433,7 @@ pub(crate) fn stored(
         delivery: delivery.taxes,
         address: delivery.address,
         priced,
+        rates: None,
     }
 }
 

@@ -43,21 +43,31 @@ fn savings(priced: &Priced, settings: &Settings) -> Vec<Saving> {
 
 impl Checkouts {
     /// `None` if the shop does not deliver like this.
-    async fn price_if_delivered(
+    pub(super) async fn price_if_delivered(
         &self,
         cart: &CartRecord,
-        choice: Choice,
+        mut choice: Choice,
     ) -> Result<Option<Priced>, NotBought> {
-        let priced = self.quotes.price(&self.services.context, cart, choice);
+        let priced = async move {
+            if choice.rates.is_empty() {
+                let rates = self.rates_for_quote(cart, &choice).await?;
+                choice.rates.extend(rates);
+            }
+            let context = &self.services.context;
+            self.quotes.price(context, cart, choice).await
+        };
         match priced.await {
             Ok(priced) => Ok(Some(priced)),
             Err(
                 NoQuote::NotDelivered
                 | NoQuote::NotDeliveredBy(_)
                 | NoQuote::NotPayable
+                | NoQuote::NoPostcode
                 | NoQuote::EmptyCart,
             ) => Ok(None),
-            Err(reason @ (NoQuote::Unavailable | NoQuote::Invalid)) => Err(reason.into()),
+            Err(reason @ (NoQuote::Unavailable | NoQuote::Invalid | NoQuote::NoRates)) => {
+                Err(reason.into())
+            }
         }
     }
 

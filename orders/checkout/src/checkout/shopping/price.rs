@@ -7,7 +7,7 @@ use storefront_types::Country;
 use texts::clean;
 
 use crate::{
-    cart::{CartRecord, Owner, Register, Shortage, ShownPrice},
+    cart::{CartQuote, CartRecord, Owner, Register, Shortage, ShownPrice, StoredRates},
     checkout::{
         checkouts::{Checkouts, NotBought},
         ledger::purchase::Service,
@@ -117,15 +117,46 @@ impl Checkouts {
     }
 
     /// Like [`Self::quote`], with the rest of what a checkout page shows.
-    pub(crate) async fn quote_response(
+    pub async fn quote_response(
         &self,
         owner: &Owner,
-        mut cart: CartRecord,
+        cart: CartRecord,
         request: QuoteRequest,
     ) -> Result<QuoteResponse, NotBought> {
         self.check_lines(&cart)?;
         let choice = self.choice_of(request).await?;
-        let quote = self.new_quote(owner, &mut cart, choice).await?;
+        let rates = self.rates_for_quote(&cart, &choice).await?;
+        self.show_quote(owner, cart, choice, rates).await
+    }
+
+    /// Like [`Self::quote_response`], for a request that goes on to buy. It never calls the quote hook,
+    /// and returns `None` if no earlier quote had these rates.
+    pub async fn quote_at_known_rates(
+        &self,
+        owner: &Owner,
+        cart: CartRecord,
+        request: QuoteRequest,
+    ) -> Result<Option<QuoteResponse>, NotBought> {
+        self.check_lines(&cart)?;
+        let choice = self.choice_of(request).await?;
+        let mut rates = None;
+        if let Some((request, _)) = self.quotes.hook_request(&cart, &choice).await? {
+            rates = request.find(self.quoted_rates(&cart));
+            if rates.is_none() {
+                return Ok(None);
+            }
+        }
+        self.show_quote(owner, cart, choice, rates).await.map(Some)
+    }
+
+    async fn show_quote(
+        &self,
+        owner: &Owner,
+        mut cart: CartRecord,
+        choice: Choice,
+        rates: Option<StoredRates>,
+    ) -> Result<QuoteResponse, NotBought> {
+        let quote = self.quote_at(owner, &mut cart, choice, rates).await?;
         if let Some(stored) = &cart.quote {
             self.note_shown(owner, &cart, Some(&stored.priced)).await;
         }
@@ -150,6 +181,7 @@ impl Checkouts {
             .map_err(|_| NotBought::NotDelivered)?;
         Ok(Choice {
             delivery,
+            address: Some(Box::new(address)),
             method,
             seller_methods,
             payment: self.payment(request.way_to_pay),
@@ -163,11 +195,30 @@ impl Checkouts {
         cart: &mut CartRecord,
         choice: Choice,
     ) -> Result<QuoteResponse, NotBought> {
+        let rates = self.rates_for_quote(cart, &choice).await?;
+        self.quote_at(owner, cart, choice, rates).await
+    }
+
+    async fn quote_at(
+        &self,
+        owner: &Owner,
+        cart: &mut CartRecord,
+        mut choice: Choice,
+        mut rates: Option<StoredRates>,
+    ) -> Result<QuoteResponse, NotBought> {
         let delivery = choice.delivery.clone();
-        let (mut priced, input) = self
-            .quotes
-            .price_with_input(&self.services.context, cart, choice)
-            .await?;
+        choice.rates = rates.iter().cloned().collect();
+        let context = &self.services.context;
+        let (mut priced, input) = match self.quotes.price_with_input(context, cart, choice).await {
+            Ok(priced) => priced,
+            Err(reason) => {
+                // The shopper's next choice needs no call.
+                Box::pin(self.keep_rates(owner, rates.as_slice())).await?;
+                return Err(reason.into());
+            }
+        };
+        let of_hook = input.of_hook.clone();
+        let rates_source = input.rates_source();
         let same_price = quotes::same_price(cart.id, &priced, input);
         let mut unused_codes = Vec::new();
         if !cart.codes.is_empty()
@@ -178,12 +229,21 @@ impl Checkouts {
         }
         let offers = Offers::of(&mut priced);
         let delivery = delivery.ok_or(NotBought::NotDelivered)?;
-        let quote = quotes::stored(cart, delivery, priced, self.carts.clock.now_s());
+        let quote = CartQuote {
+            rates: of_hook,
+            ..quotes::stored(cart, delivery, priced, self.carts.clock.now_s())
+        };
+        if let Some(rates) = &mut rates {
+            rates.quoted_at = Some(quote.at);
+        }
         let priced_cart = cart.clone();
         let stored = self.carts.change(owner, |cart| {
             // Another tab may have changed the cart. The checkout then makes a new quote.
             if cart.is_priced_like(&priced_cart) {
                 cart.quote = Some(quote.clone());
+            }
+            if let Some(rates) = &rates {
+                cart.keep_rates(rates);
             }
             Ok(())
         });
@@ -193,6 +253,7 @@ impl Checkouts {
         response.codes = Some(priced_cart.codes);
         response.same_price = same_price;
         response.unused_codes = unused_codes;
+        response.rates_source = rates_source;
         Ok(response)
     }
 

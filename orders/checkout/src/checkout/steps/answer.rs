@@ -271,6 +271,7 @@ impl Checkouts {
     }
 
     /// A quote with the shopper's choices, and without the coupons and gift cards that are used up.
+    /// The inventory has refused the request, so the quote may call the hook.
     async fn new_price(
         &self,
         asked: &Asked,
@@ -287,6 +288,7 @@ impl Checkouts {
             Ok(response) => NotBought::PriceChanged {
                 lines,
                 quote: Box::new(response.quote),
+                rates_source: response.rates_source,
                 used_up,
             },
             Err(reason) => reason,

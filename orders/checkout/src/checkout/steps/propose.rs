@@ -1,9 +1,7 @@
 //! What this region's copy of the cart would do with a new confirmation. The shopper never pays another
 //! price than the one shown.
 
-use std::time::Duration;
-
-use orders_api::WayToPay;
+use orders_api::{RatesSource, WayToPay};
 use orders_pricing::Priced;
 use orders_records::{AcceptedOrder, PaymentChoice};
 use storefront_types::Sku;
@@ -11,13 +9,14 @@ use texts::zone::Zone;
 
 use super::request::Asked;
 use crate::{
-    cart::{CartLine, CartRecord, Owner, Shortage, WantedCurrency},
+    cart::{CartLine, CartRecord, Owner, QuotedRates, Shortage, WantedCurrency},
     checkout::{
         checkouts::{Checkouts, NotBought},
         ledger::purchase::Service,
         quoting::{
+            hook_request::destination,
             quote_id::{QuoteId, id_of, price_hash},
-            quotes::Choice,
+            quotes::{Choice, NoQuote},
         },
     },
     prices::PRICES_VALID_WITHOUT_CATALOG,
@@ -89,15 +88,12 @@ impl Checkouts {
         let quoted_way = quoted_way.filter(|way| *way != WayToPay::Online);
         Choice {
             delivery: delivery.await,
+            address: country.map(|country| Box::new(destination(country, address))),
+            rates: self.quoted_rates(cart),
             quoted_methods: quoted.map(|quoted| quoted.methods),
             payment: self.payment(asked.request.way_to_pay.or(quoted_way)),
             ..Choice::default()
         }
-    }
-
-    fn is_fresh(&self, at_s: i64, valid: Duration) -> bool {
-        let age = u64::try_from(self.carts.clock.now_s() - at_s).unwrap_or_default();
-        Duration::from_secs(age) < valid
     }
 
     /// The cart's last quote locks its own price, and the prices of the lines for all other quotes.
@@ -106,7 +102,7 @@ impl Checkouts {
         asked: &Asked,
         cart: &CartRecord,
         choice: &Choice,
-    ) -> Option<Priced> {
+    ) -> Option<(Priced, RatesSource)> {
         let wanted = asked.quote.as_ref()?.price;
         let last = cart.quote.as_ref()?;
         if !self.is_fresh(last.at, self.price_valid) {
@@ -115,16 +111,18 @@ impl Checkouts {
         if QuoteId::read(&last.id).price == wanted
             && Some(last.place()) == choice.delivery
             && (asked.request.way_to_pay).is_none_or(|way| way == last.priced.way_to_pay())
+            && self.has_rates_for(last, cart, choice).await
         {
             let is_blocked = self.quotes.has_blocked_card(&last.priced).await;
-            return (!is_blocked).then(|| last.priced.clone());
+            let source = QuotedRates::source_of(last.rates.as_ref());
+            return (!is_blocked).then(|| (last.priced.clone(), source));
         }
         let locked = cart.at_prices_of(&last.priced);
         let priced = self
             .quotes
-            .price(&self.services.context, &locked, choice.clone());
-        let priced = priced.await.ok()?;
-        (price_hash(cart.id, &priced) == wanted).then_some(priced)
+            .price_with_input(&self.services.context, &locked, choice.clone());
+        let (priced, input) = priced.await.ok()?;
+        (price_hash(cart.id, &priced) == wanted).then_some((priced, input.rates_source()))
     }
 
     async fn current_price(
@@ -132,14 +130,19 @@ impl Checkouts {
         asked: &Asked,
         cart: &mut CartRecord,
         choice: Choice,
-    ) -> Result<Priced, Refusal> {
+    ) -> Result<(Priced, RatesSource), Refusal> {
         let has_changed = self.refresh_prices(&asked.owner, cart).await?;
         if !asked.means(cart) {
             return Err(Refusal::NoCart);
         }
         self.check_lines(cart)?;
-        let priced = self.quotes.price(&self.services.context, cart, choice);
-        let priced = priced.await.map_err(NotBought::from)?;
+        let context = &self.services.context;
+        let (priced, source) = match self.quotes.price_with_input(context, cart, choice).await {
+            Ok((priced, input)) => (priced, input.rates_source()),
+            // A refusal, not an outage: the inventory still says whether the request has bought.
+            Err(NoQuote::NoRates) => return Err(Refusal::OtherPrice),
+            Err(reason) => return Err(NotBought::from(reason).into()),
+        };
         let is_expected = match &asked.quote {
             Some(quote) => price_hash(cart.id, &priced) == quote.price,
             // Without a quote, the shopper saw only the total of the cart.
@@ -151,7 +154,9 @@ impl Checkouts {
                         == Some(priced.total())
             }
         };
-        is_expected.then_some(priced).ok_or(Refusal::OtherPrice)
+        is_expected
+            .then_some((priced, source))
+            .ok_or(Refusal::OtherPrice)
     }
 
     /// Compares old prices with the catalog, and returns whether one changed. Without a catalog,
@@ -189,7 +194,7 @@ impl Checkouts {
         &self,
         asked: &Asked,
         cart: &CartRecord,
-        priced: Priced,
+        (priced, rates_source): (Priced, RatesSource),
     ) -> Result<AcceptedOrder, NotBought> {
         let request = &asked.request;
         let payments = &self.services.payments;
@@ -223,6 +228,7 @@ impl Checkouts {
                 via: cart.via.clone(),
                 ..priced
             },
+            rates_source,
             codes: cart.entered_codes(),
             placed_at_ms: self.carts.clock.now_ms(),
             return_urls: asked.urls.for_cart(asked.cart).filter(|_| needs_payment),
