@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
-use inventory_api::{Accepted, PlacementChange, paths::admin};
+use inventory_api::{Accepted, PlacementChange, ReservationState, paths::admin};
 use storefront_tls::{Tls, TlsArgs};
-use storefront_types::{CallContext, LocationId, Region};
+use storefront_types::{CallContext, LocationId, Region, ReservationId, Sku};
 
 use crate::{
     cluster::Cluster,
@@ -13,7 +13,7 @@ use crate::{
     members::{self, Members},
     new_cluster::{self, NewCluster},
     output::Output,
-    receive,
+    receive::{self, Receive},
     snapshot::{self, Snapshot},
     status, stock,
 };
@@ -83,7 +83,7 @@ enum Command {
     },
     /// Show the stock of one SKU, or of many in the order of their names
     Stock {
-        sku: Option<String>,
+        sku: Option<Sku>,
         /// Number of SKUs if you name none
         #[arg(long, default_value_t = 50)]
         limit: u32,
@@ -97,7 +97,7 @@ enum Command {
     /// The inventory keeps the movements of at least 48 hours. The opening balance contains all
     /// earlier ones. The exit code is 4 if the balances and the movements do not match.
     Ledger {
-        sku: String,
+        sku: Sku,
         /// Number of the newest movements
         #[arg(long, default_value_t = 50)]
         last: u64,
@@ -119,34 +119,28 @@ enum Command {
         overwrite: bool,
         /// Id of a location in the sheet, for example "Main Street=eu-1". By default, the id is the
         /// name in lower case, with '-' for other characters than letters and digits
-        #[arg(long = "location")]
-        locations: Vec<String>,
+        #[arg(long = "location", value_parser = import::location)]
+        locations: Vec<(String, LocationId)>,
         /// Change nothing if the sheet has a location that the inventory does not know. By default,
         /// the command names such a location and adds it
         #[arg(long)]
         only_known_locations: bool,
     },
-    /// Receive the first stock of new products, from the file that `catalog import --stock-out`
-    /// writes
+    /// Add units of one SKU, or receive the first stock of new products from a file
     ///
-    /// SKUs that the inventory already has do not change, so you can repeat the command.
-    Receive {
-        file: PathBuf,
-        /// Ids of locations, separated by commas. They share the units of each SKU evenly, unless
-        /// the file names several locations, or one that is among these or has stock
-        #[arg(long, value_delimiter = ',', required = true)]
-        locations: Vec<LocationId>,
-        /// Change nothing if the inventory does not know one of the locations. By default, the
-        /// command names it and adds it
-        #[arg(long)]
-        only_known_locations: bool,
-    },
+    /// `receive SKU QUANTITY` adds the units each time. With the file that `catalog import
+    /// --stock-out` writes, SKUs that the inventory already has do not change, so you can repeat the
+    /// command.
+    #[command(
+        override_usage = "inventoryctl receive [OPTIONS] --locations <LOCATIONS> <FILE>\n       inventoryctl receive [OPTIONS] <SKU> <QUANTITY>"
+    )]
+    Receive(Receive),
     /// Show one reservation, or many of one state
     Reservations {
-        id: Option<String>,
+        id: Option<ReservationId>,
         /// reserved, confirmed, acknowledged, released or expired
-        #[arg(long, default_value = "confirmed")]
-        state: String,
+        #[arg(long, default_value = "confirmed", value_parser = stock::state)]
+        state: ReservationState,
         #[arg(long, default_value_t = 50)]
         limit: u32,
     },
@@ -206,7 +200,7 @@ pub(crate) async fn run(cli: Cli) -> anyhow::Result<u8> {
         Command::Watch { after, count } => stock::watch(&open()?, output, after, count).await,
         Command::Stock { sheet: true, .. } => stock::sheet(&open()?).await,
         Command::Stock { sku, limit, .. } => stock::stock(&open()?, output, sku, limit).await,
-        Command::Ledger { sku, last } => ledger::ledger(&open()?, output, &sku, last).await,
+        Command::Ledger { sku, last } => ledger::ledger(&open()?, output, sku, last).await,
         Command::Import {
             file,
             dry_run,
@@ -221,19 +215,15 @@ pub(crate) async fn run(cli: Cli) -> anyhow::Result<u8> {
                     file,
                     dry_run,
                     overwrite,
-                    locations,
+                    locations: locations.into_iter().collect(),
                     only_known_locations,
                 },
             )
             .await
         }
-        Command::Receive {
-            file,
-            locations,
-            only_known_locations,
-        } => receive::run(&open()?, output, &file, &locations, only_known_locations).await,
+        Command::Receive(wanted) => receive::run(&open()?, output, wanted).await,
         Command::Reservations { id, state, limit } => {
-            stock::reservations(&open()?, output, id, &state, limit).await
+            stock::reservations(&open()?, output, id, state, limit).await
         }
     }
 }

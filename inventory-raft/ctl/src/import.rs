@@ -34,8 +34,8 @@ pub(crate) struct Import {
     pub(crate) file: PathBuf,
     pub(crate) dry_run: bool,
     pub(crate) overwrite: bool,
-    /// `NAME=ID`
-    pub(crate) locations: Vec<String>,
+    /// The id for each name in the sheet.
+    pub(crate) locations: BTreeMap<String, LocationId>,
     pub(crate) only_known_locations: bool,
 }
 
@@ -96,21 +96,20 @@ fn read(file: &Path) -> io::Result<Vec<u8>> {
     Ok(text)
 }
 
+/// Parses `NAME=ID`.
+pub(crate) fn location(text: &str) -> anyhow::Result<(String, LocationId)> {
+    let (name, id) = text.rsplit_once('=').context("it is not NAME=ID")?;
+    Ok((name.trim().to_owned(), id.parse()?))
+}
+
 pub(crate) async fn run(cluster: &Cluster, output: Output, wanted: &Import) -> anyhow::Result<u8> {
-    let mut locations: BTreeMap<String, LocationId> = BTreeMap::new();
-    for mapping in &wanted.locations {
-        let (from, to) = mapping
-            .rsplit_once('=')
-            .with_context(|| format!("{mapping:?} is not NAME=ID"))?;
-        locations.insert(from.trim().to_owned(), to.parse()?);
-    }
     let shown = wanted.file.display();
     let text = read(&wanted.file).with_context(|| format!("cannot read {shown}"))?;
     anyhow::ensure!(
         text.len() as u64 <= MAX_SHEET_BYTES,
         "{shown} has more than {MAX_SHEET_BYTES} bytes. Split it"
     );
-    let mut sheet = count_sheet::read(&text, &locations)
+    let mut sheet = count_sheet::read(&text, &wanted.locations)
         .with_context(|| format!("{shown} is not an inventory sheet"))?;
     if wanted.overwrite {
         sheet.rows.iter_mut().for_each(|row| row.current = None);

@@ -8,7 +8,7 @@ use storefront_types::{LocationId, MAX_PAGE_LIMIT, Sku};
 
 use crate::{
     cluster::{Cluster, context},
-    output::{FAILED, HAS_PROBLEM, Output, name, print},
+    output::{FAILED, HAS_PROBLEM, Output, name, print, timestamp},
 };
 
 /// A whole ledger.
@@ -23,10 +23,9 @@ struct Ledger {
 pub(crate) async fn ledger(
     cluster: &Cluster,
     output: Output,
-    sku: &str,
+    sku: Sku,
     last: u64,
 ) -> anyhow::Result<u8> {
-    let sku = Sku::parse(sku)?;
     let Some(found) = read(cluster, sku.clone(), last).await? else {
         eprintln!("the inventory does not know {sku}");
         return Ok(FAILED);
@@ -143,7 +142,7 @@ fn rows(ledger: &Ledger) -> (Vec<[String; 9]>, Levels) {
         if movement.changes.is_empty() {
             let [version, time, id] = [
                 movement.version.to_string(),
-                movement.at.to_string(),
+                timestamp(movement.at),
                 movement.id.to_string(),
             ];
             let mut row = [const { String::new() }; 9];
@@ -158,7 +157,7 @@ fn rows(ledger: &Ledger) -> (Vec<[String; 9]>, Levels) {
             );
             rows.push([
                 movement.version.to_string(),
-                movement.at.to_string(),
+                timestamp(movement.at),
                 what.clone(),
                 movement.id.to_string(),
                 change.location.to_string(),

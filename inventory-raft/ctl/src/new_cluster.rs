@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use anyhow::{Context, ensure};
 use inventory_raft::{PeerArg, Restore, export, restore};
 
-use crate::output::{Output, print};
+use crate::output::{Output, print, timestamp};
 
 #[derive(Debug, clap::Args)]
 pub(crate) struct NewCluster {
@@ -51,7 +51,7 @@ pub(crate) async fn run(output: Output, wanted: NewCluster) -> anyhow::Result<u8
     let rows = [
         ["old cluster".to_owned(), old.cluster_id.clone()],
         ["log index".to_owned(), found.log_index.to_string()],
-        ["last entry".to_owned(), old.last_entry_at.to_string()],
+        ["last entry".to_owned(), timestamp(old.last_entry_at)],
         [
             "orders to record".to_owned(),
             old.unrecorded_orders.to_string(),

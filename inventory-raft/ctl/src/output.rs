@@ -3,9 +3,12 @@
 use clap::ValueEnum;
 use comfy_table::Table;
 use serde::Serialize;
+use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 /// The cluster refused the command, or the command failed.
 pub(crate) const FAILED: u8 = 1;
+/// An argument is wrong or missing.
+pub(crate) const WRONG_USAGE: u8 = 2;
 /// No node responds.
 pub(crate) const UNREACHABLE: u8 = 3;
 /// There is an alarm, a member does not respond, or states differ.
@@ -61,6 +64,11 @@ fn lists<const N: usize>(header: &[&str; N], rows: &[[String; N]]) -> String {
 /// Formats a size.
 pub(crate) fn bytes(count: u64) -> String {
     indicatif::BinaryBytes(count).to_string()
+}
+
+/// Formats a time as RFC 3339, if it has a year of four digits.
+pub(crate) fn timestamp(at: OffsetDateTime) -> String {
+    at.format(&Rfc3339).unwrap_or_else(|_| at.to_string())
 }
 
 /// The name of an enum variant in the API.

@@ -1,14 +1,17 @@
-//! Receives the first stock of products.
+//! Receives units of one SKU, or the first stock of the products in a file.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
-    fs,
-    path::Path,
+    fs, iter,
+    path::{Path, PathBuf},
 };
 
 use anyhow::{Context, ensure};
+use clap::Args;
 use futures_util::StreamExt;
-use inventory_api::{BatchRequest, CommandRequest, InventoryClient, OutcomeCode, ReceiveRequest};
+use inventory_api::{
+    BatchRequest, CommandRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest,
+};
 use serde::Deserialize;
 use storefront_types::{CommandId, LocationId, Quantity, Sku};
 use uuid::Uuid;
@@ -17,12 +20,43 @@ use crate::{
     cluster::{Cluster, context},
     count_sheet::slug,
     new_locations,
-    output::Output,
+    output::{Output, WRONG_USAGE},
 };
 
 /// Commands in one request. Receipts of one SKU are never split, so a SKU has all of its first
 /// stock or none.
 const BATCH_SIZE: usize = 200;
+
+/// Gets the first units of an empty inventory, unless the command names a location.
+const FIRST_LOCATION: &str = "main";
+
+#[derive(Debug, Args)]
+pub(crate) struct Receive {
+    /// A SKU if a quantity follows, and otherwise the file
+    #[arg(value_name = "SKU|FILE")]
+    source: PathBuf,
+    /// Units to add
+    #[arg(value_parser = quantity)]
+    quantity: Option<Quantity>,
+    /// Ids of locations, separated by commas. They share the units of each SKU evenly, unless the
+    /// file names several locations, or one that is among these or has stock. Default for one SKU:
+    /// its only location, or that of the inventory, or `main` in an empty one
+    #[arg(
+        long,
+        visible_alias = "location",
+        value_delimiter = ',',
+        required_unless_present = "quantity"
+    )]
+    locations: Vec<LocationId>,
+    /// Change nothing if the inventory does not know one of the locations. By default, the command
+    /// names it and adds it
+    #[arg(long)]
+    only_known_locations: bool,
+}
+
+fn quantity(text: &str) -> anyhow::Result<Quantity> {
+    Ok(Quantity::new(text.parse()?)?)
+}
 
 /// One line of the file.
 #[derive(Deserialize)]
@@ -34,8 +68,75 @@ struct Line {
     locations: BTreeMap<String, u32>,
 }
 
+pub(crate) async fn run(cluster: &Cluster, output: Output, wanted: Receive) -> anyhow::Result<u8> {
+    let Receive {
+        source,
+        quantity,
+        mut locations,
+        only_known_locations,
+    } = wanted;
+    let Some(quantity) = quantity else {
+        return first_stock(cluster, output, &source, &locations, only_known_locations).await;
+    };
+    let sku = match Sku::parse(&source.to_string_lossy()) {
+        Ok(sku) => sku,
+        Err(error) => {
+            eprintln!("error: {} is no SKU: {error}", source.display());
+            return Ok(WRONG_USAGE);
+        }
+    };
+    let client = &cluster.client;
+    if locations.is_empty() {
+        locations = usual_locations(client, &sku).await?;
+        if locations.len() > 1 {
+            let names = Vec::from_iter(locations.iter().map(LocationId::as_str));
+            eprintln!("error: choose with --location: {}", names.join(", "));
+            return Ok(WRONG_USAGE);
+        }
+    }
+    new_locations::report(client, locations.iter(), only_known_locations).await?;
+    let line = Line {
+        sku,
+        quantity: quantity.get(),
+        locations: BTreeMap::new(),
+    };
+    let named = BTreeMap::new();
+    let shares = shares(&line, &named, &locations)?;
+    let delivery = Uuid::new_v4().to_string();
+    send(client, receipts(&delivery, &line.sku, shares)?)
+        .await
+        .context("before you repeat the command, look with `ledger` whether the units arrived")?;
+    let names = Vec::from_iter(locations.iter().map(LocationId::as_str));
+    eprintln!(
+        "received {} x {} at {}",
+        line.quantity,
+        line.sku,
+        names.join(", ")
+    );
+    if output == Output::Json {
+        println!("{}", serde_json::json!({"received": 1, "unchanged": 0}));
+    }
+    Ok(0)
+}
+
+/// The locations of the SKU, or those of the inventory if the SKU is new. Never empty.
+async fn usual_locations(client: &InventoryClient, sku: &Sku) -> anyhow::Result<Vec<LocationId>> {
+    let stock = client
+        .stock(&context(), sku, Consistency::Linearizable)
+        .await?;
+    let own = stock.into_iter().flat_map(|stock| stock.locations);
+    let mut locations = Vec::from_iter(own.map(|at| at.location));
+    if locations.is_empty() {
+        locations.extend(new_locations::known(client, iter::empty()).await?);
+    }
+    if locations.is_empty() {
+        locations.push(FIRST_LOCATION.parse()?);
+    }
+    Ok(locations)
+}
+
 /// Skips SKUs that the inventory already has, so an interrupted command can be repeated.
-pub(crate) async fn run(
+async fn first_stock(
     cluster: &Cluster,
     output: Output,
     file: &Path,
@@ -69,7 +170,8 @@ pub(crate) async fn run(
             continue;
         }
         received += 1;
-        commands.extend(receipts(&line.sku, shares(line, &named, locations)?)?);
+        let shares = shares(line, &named, locations)?;
+        commands.extend(receipts("first stock", &line.sku, shares)?);
         if commands.len() >= BATCH_SIZE {
             send(client, std::mem::take(&mut commands)).await?;
         }
@@ -138,15 +240,19 @@ fn shares<'a>(
     Ok(shares)
 }
 
-fn receipts(sku: &Sku, shares: BTreeMap<&LocationId, u32>) -> anyhow::Result<Vec<CommandRequest>> {
+fn receipts(
+    delivery: &str,
+    sku: &Sku,
+    shares: BTreeMap<&LocationId, u32>,
+) -> anyhow::Result<Vec<CommandRequest>> {
     let mut receipts = Vec::new();
     for (location, units) in shares {
         let Ok(quantity) = Quantity::new(units) else {
             continue;
         };
-        // Two commands that run at the same time send the same ids, and the inventory executes each
-        // id once.
-        let hash = blake3::hash(format!("first stock/{sku}/{location}").as_bytes());
+        // Two commands for the same delivery send the same ids, and the inventory executes each id
+        // once.
+        let hash = blake3::hash(format!("{delivery}/{sku}/{location}").as_bytes());
         let id = CommandId::new(Uuid::new_v8(
             *hash
                 .as_bytes()

@@ -2,14 +2,13 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::Context;
 use futures_util::StreamExt;
 use inventory_api::{Consistency, Reservation, ReservationState, Stock, StockChange};
-use storefront_types::{MAX_PAGE_LIMIT, Sku};
+use storefront_types::{MAX_PAGE_LIMIT, ReservationId, Sku};
 
 use crate::{
     cluster::{Cluster, context},
-    output::{FAILED, Output, name, print},
+    output::{FAILED, Output, name, print, timestamp},
 };
 
 /// Any node lists the stock, also one that has not heard of the others for hours.
@@ -23,13 +22,12 @@ async fn warn_without_leader(cluster: &Cluster) {
 pub(crate) async fn stock(
     cluster: &Cluster,
     output: Output,
-    sku: Option<String>,
+    sku: Option<Sku>,
     limit: u32,
 ) -> anyhow::Result<u8> {
     let client = &cluster.client;
     let found = match sku {
         Some(sku) => {
-            let sku = Sku::parse(&sku)?;
             let found = client
                 .stock(&context(), &sku, Consistency::Linearizable)
                 .await?;
@@ -121,17 +119,21 @@ pub(crate) async fn sheet(cluster: &Cluster) -> anyhow::Result<u8> {
     }
 }
 
+pub(crate) fn state(text: &str) -> Result<ReservationState, &'static str> {
+    serde_json::from_value(text.into())
+        .map_err(|_| "it must be reserved, confirmed, acknowledged, released or expired")
+}
+
 pub(crate) async fn reservations(
     cluster: &Cluster,
     output: Output,
-    id: Option<String>,
-    state: &str,
+    id: Option<ReservationId>,
+    state: ReservationState,
     limit: u32,
 ) -> anyhow::Result<u8> {
     let client = &cluster.client;
     let found = match id {
         Some(id) => {
-            let id = id.parse().context("the id of a reservation is a UUID")?;
             let Some(found) = client.reservation(&context(), id).await? else {
                 eprintln!("there is no reservation {id}, or it ended more than 48 hours ago");
                 return Ok(FAILED);
@@ -139,9 +141,6 @@ pub(crate) async fn reservations(
             vec![found]
         }
         None => {
-            let state: ReservationState = serde_json::from_value(state.into()).context(
-                "--state must be reserved, confirmed, acknowledged, released or expired",
-            )?;
             let mut found = Vec::new();
             let mut cursor = None;
             loop {
@@ -167,7 +166,7 @@ pub(crate) async fn reservations(
         let last = of
             .changes
             .last()
-            .map(|change| change.at.to_string())
+            .map(|change| timestamp(change.at))
             .unwrap_or_default();
         [of.id.to_string(), name(&of.state), lines.join(", "), last]
     });

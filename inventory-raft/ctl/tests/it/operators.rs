@@ -519,6 +519,9 @@ async fn operators_see_stock_reservations_and_changes() {
     assert_eq!(cluster.ask(&["stock"]).as_array().unwrap().len(), 1);
     let sold = cluster.ask(&["reservations"]);
     assert_eq!(sold[0]["state"], "confirmed");
+    let changed = sold[0]["changes"][0]["at"].as_str().unwrap();
+    let table = cluster.table(&["reservations"]);
+    assert!(table.contains(changed), "no {changed} in {table}");
     assert_eq!(
         cluster.ask(&["reservations", sold[0]["id"].as_str().unwrap()])[0]["lines"][0]["sku"],
         "cup"
@@ -576,7 +579,7 @@ async fn operators_see_movements_also_after_a_restore() {
         "{table}"
     );
     cluster.refused(1, "does not know", &["ledger", "nothing"]);
-    cluster.refused(1, "must not contain", &["ledger", "a/b"]);
+    cluster.refused(2, "must not contain", &["ledger", "a/b"]);
 
     let file = cluster.folder.path().join("saved.snapshot");
     fs::write(&file, cluster.ctl(&["snapshot", "save", "-"]).stdout).unwrap();
@@ -776,6 +779,44 @@ fn a_dead_leader_is_not_named() {
     cluster.refused(4, told, &["status"]);
     cluster.refused(1, told, &["hash"]);
     cluster.refused(0, "these numbers may be old", &["stock"]);
+}
+
+#[test]
+fn wrong_values_are_wrong_usage() {
+    let nobody = Cluster::new("usage", 1, &[]);
+    for (line, says) in [
+        ("reservations --state open", "must be reserved, confirmed"),
+        ("reservations 17", "invalid value '17'"),
+        ("stock a/b", "must not contain"),
+        ("import sheet.csv --location eu-1", "NAME=ID"),
+        ("receive cup 0", "invalid value '0'"),
+        ("receive cup many", "invalid value 'many'"),
+        ("receive a/b 5", "must not contain"),
+        ("receive stock.jsonl", "--locations"),
+    ] {
+        nobody.refused(2, says, &Vec::from_iter(line.split(' ')));
+    }
+}
+
+#[test]
+fn one_sku_is_received_where_it_is() {
+    let cluster = started("one-sku", 1, 1, &[]);
+    cluster.says("5 x cup at main", &["receive", "cup", "5"]);
+    cluster.says("1 x pot at main", &["receive", "pot", "1"]);
+    cluster.says(
+        "1 x pot at shed",
+        &["receive", "pot", "1", "--location", "shed"],
+    );
+    cluster.says("5 x cup at main", &["receive", "cup", "5"]);
+    for sku in ["pot", "new"] {
+        cluster.refused(2, "--location: main, shed", &["receive", sku, "1"]);
+    }
+    let stock = cluster.ask(&["stock", "cup"]);
+    assert_eq!(stock[0]["locations"][0]["on_hand"], 10);
+    let ledger = cluster.ask(&["ledger", "cup"]);
+    let at = ledger["movements"][0]["at"].as_str().unwrap();
+    let table = cluster.table(&["ledger", "cup"]);
+    assert!(table.contains(at), "no {at} in {table}");
 }
 
 #[test]
