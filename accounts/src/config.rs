@@ -1,8 +1,10 @@
 //! Command line and environment.
 
-use std::path::PathBuf;
+use std::{collections::BTreeSet, path::PathBuf};
 
+use clap::builder::PossibleValuesParser;
 use storefront_service::{ServiceArgs, database::DatabaseArgs};
+use storefront_token::Permission;
 use storefront_types::{Country, Region};
 
 /// Accounts of shoppers: sign-in, sessions and profiles.
@@ -22,6 +24,8 @@ pub enum Command {
     /// Prints a link to the dashboard. It works once, for a day. If the shop has an owner who can
     /// sign in, the command prints nothing.
     CreateOwner(CreateOwnerArgs),
+    /// Create a key for the admin API, and print only its secret
+    CreateApiKey(CreateApiKeyArgs),
     /// Create a key that signs tokens of guests, shoppers or staff
     ///
     /// If the files exist, the command adds a key to them, and the new key signs after an hour.
@@ -69,6 +73,40 @@ pub struct CreateOwnerArgs {
     /// address. Ends their old passkeys and sessions
     #[arg(long)]
     pub again: bool,
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub struct CreateApiKeyArgs {
+    #[command(flatten)]
+    pub(crate) database: DatabaseArgs,
+    /// Name of the key in the dashboard
+    #[arg(long)]
+    pub(crate) label: String,
+    /// Permissions, separated by commas
+    #[arg(long, required = true, value_delimiter = ',', value_parser = permission_names())]
+    permissions: Vec<String>,
+    /// Days until the key expires
+    #[arg(long, default_value_t = 365, value_parser = clap::value_parser!(u16).range(1..=i64::from(MAX_KEY_DAYS)))]
+    pub(crate) days: u16,
+}
+
+pub(crate) const MAX_KEY_DAYS: u16 = 730;
+
+const ALL_PERMISSIONS: &str = "all";
+
+fn permission_names() -> PossibleValuesParser {
+    let names = Permission::ALL.iter().map(|permission| permission.name());
+    PossibleValuesParser::new(names.chain([ALL_PERMISSIONS]))
+}
+
+impl CreateApiKeyArgs {
+    pub(crate) fn permission_names(&self) -> BTreeSet<&'static str> {
+        let is_given = |name: &str| self.permissions.iter().any(|given| given == name);
+        let names = Permission::ALL.iter().map(|permission| permission.name());
+        names
+            .filter(|name| is_given(name) || is_given(ALL_PERMISSIONS))
+            .collect()
+    }
 }
 
 #[derive(Clone, Debug, clap::Args)]

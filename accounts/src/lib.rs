@@ -23,7 +23,9 @@ mod spelling;
 mod staff;
 mod state;
 
-pub use config::{CodeArgs, Command, Config, CreateKeyArgs, CreateOwnerArgs, KeyKind, ServeArgs};
+pub use config::{
+    CodeArgs, Command, Config, CreateApiKeyArgs, CreateKeyArgs, CreateOwnerArgs, KeyKind, ServeArgs,
+};
 pub use http::openapi;
 pub use keys::create_key;
 pub use serve::serve;

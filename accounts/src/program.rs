@@ -3,7 +3,7 @@
 use anyhow::anyhow;
 use storefront_service::{Instance, end_with_closed_output};
 
-use crate::{Command, Config, create_key, create_owner, serve};
+use crate::{Command, Config, create_key, create_owner, serve, staff::create_api_key};
 
 #[tokio::main]
 pub async fn main() -> anyhow::Result<()> {
@@ -24,6 +24,7 @@ async fn run(config: Config) -> anyhow::Result<()> {
             serve(*args, listeners, shutdown).await
         }
         Command::CreateKey(args) => create_key(&args),
+        Command::CreateApiKey(args) => create_api_key(&args).await,
         Command::CreateOwner(args) => create_owner(&args).await,
     }
 }

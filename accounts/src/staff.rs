@@ -4,6 +4,7 @@ mod access;
 mod changes;
 mod customer_import;
 mod customers;
+mod key_command;
 mod people;
 mod personal_data;
 mod role;
@@ -28,6 +29,7 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 use crate::state::Accounts;
 
 pub(crate) use customer_import::start_imports;
+pub(crate) use key_command::create_api_key;
 pub use sign_in::create_owner;
 
 /// The routes that need a permission. `routes!` registers no route without documenting it.

@@ -29,12 +29,13 @@ use super::{
     secret, sellers,
     sign_in::{self, KEY_PREFIX, add},
 };
-use crate::state::{Accounts, Answer, database_error};
+use crate::{
+    config::MAX_KEY_DAYS,
+    state::{Accounts, Answer, database_error},
+};
 
 /// Colleagues and keys in one response. A shop has fewer.
 const MAX_ROWS: i64 = 1_000;
-
-const MAX_KEY_DAYS: u16 = 730;
 
 pub(super) fn checked_name(name: &str) -> Result<String, ProblemResponse> {
     let name = clean::line(name);

@@ -331,6 +331,22 @@ async fn the_owner_sees_refused_keys_and_invitations() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_command_line_creates_a_key_that_staff_see_and_remove() {
+    let running = Running::start().await;
+    let create = "create-api-key --label ERP --permissions sales,orders";
+    let (secret, _) = running.tool(&Vec::from_iter(create.split(' ')));
+    exchange(&running, secret.trim(), "").await.expect(200);
+    let owner = hire(&running).await;
+    let key = owner.read("api-keys").await["items"][0].take();
+    assert_eq!(key["name"], "ERP");
+    assert_eq!(key["permissions"], json!(["orders", "sales"]));
+
+    let path = format!("api-keys/{}", key["id"].as_str().unwrap());
+    owner.delete(&path).await.expect(204);
+    exchange(&running, secret.trim(), "").await.expect(401);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn an_owner_who_cannot_sign_in_any_more_is_invited_again() {
     let running = Running::start().await;
     hire(&running).await;
