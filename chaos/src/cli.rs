@@ -15,7 +15,7 @@ mod watch;
 use std::{path::PathBuf, process::ExitCode, sync::Arc};
 
 use clap::{Args, Parser, Subcommand, ValueEnum};
-use deploy_api::installation::site_of_machine;
+use deploy_api::{Control, installation::site_of_machine, shops};
 
 use crate::{deployment::Deployment, site::Site};
 
@@ -124,7 +124,15 @@ impl Anywhere {
         let of_machine = || site_of_machine().filter(|_| !self.is_given());
         Ok(match self.site.clone().or_else(of_machine) {
             Some(file) => Deployment::Site(Arc::new(Site::open(&file).await?)),
-            None => Deployment::Launcher(self.launcher.file()),
+            None => {
+                let file = self.launcher.file();
+                // Its error names the shops that run.
+                if self.launcher.topology.is_none() {
+                    let name = self.launcher.name.as_deref().unwrap_or(shops::DEFAULT);
+                    Control::open(&Control::file_beside(&file), name)?;
+                }
+                Deployment::Launcher(file)
+            }
         })
     }
 

@@ -18,8 +18,7 @@ ORDER_ID = r"(?m)^[0-9a-f-]{36}$"
 
 def printed(page: str, words: str) -> str:
     """A runbook's command, changed as their README says for machines."""
-    command = quote(page, words).replace("cargo deploy", "storefront").replace("cargo ", "storefront ").replace("NAME", "eu")
-    return f"{quote('README', 'storefront-machine/env')}\n{command}" if "inventoryctl" in command else command
+    return quote(page, words).replace("cargo deploy", "storefront").replace("cargo ", "storefront ").replace("NAME", "eu")
 
 
 def has_standby(machine: Machine) -> None:

@@ -11,7 +11,7 @@ use std::{
 
 use serde::{Deserialize, Serialize};
 
-use crate::{Topology, fault::ActiveFault, fault::LeasedFault};
+use crate::{Topology, fault::ActiveFault, fault::LeasedFault, shops};
 
 /// Read timeout. The supervisor answers `Start` only when the processes are ready.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(120);
@@ -69,10 +69,7 @@ pub enum Reply {
 
 #[derive(Debug, thiserror::Error)]
 pub enum ControlError {
-    #[error(
-        "the topology {name:?} does not run; start it with `{} up --name {name}`",
-        crate::installation::launcher()
-    )]
+    #[error("the topology {name:?} does not run; {}", shops::advice(.name))]
     NotRunning { name: String },
     #[error("the supervisor does not respond: {0}")]
     Unreachable(#[from] std::io::Error),

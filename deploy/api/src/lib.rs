@@ -9,6 +9,7 @@ mod inventory;
 mod lease;
 pub mod links;
 mod process;
+pub mod shops;
 
 use std::path::{Path, PathBuf};
 
@@ -179,6 +180,19 @@ impl Topology {
 
     pub fn process(&self, name: &str) -> Option<&Process> {
         self.processes.iter().find(|process| process.name == name)
+    }
+
+    /// The URL of a database. It avoids the proxy of a region that is lost.
+    pub fn database_url(&self, name: &str) -> Option<String> {
+        let url = self.databases.get(name)?;
+        let (running, stopped): (Vec<_>, Vec<_>) = (self.processes.iter())
+            .filter(|at| at.kind == ProcessKind::Haproxy)
+            .partition(|at| at.pid.is_some());
+        let lost = stopped.iter().find(|at| url.contains(&at.http));
+        Some(match lost.zip(running.last()) {
+            Some((lost, other)) => url.replace(&lost.http, &other.http),
+            None => url.clone(),
+        })
     }
 
     /// `host:port` of all processes of a kind, in the order of the file.

@@ -3,6 +3,7 @@
 use std::{
     collections::BTreeSet,
     ffi::OsString,
+    fs::File,
     path::{Path, PathBuf},
     process,
 };
@@ -12,10 +13,12 @@ use clap::{Args, Parser, Subcommand};
 use deploy_api::{
     Control, ControlError,
     installation::{installed, launcher},
+    shops,
 };
 use lettre::Address;
 
 use crate::{
+    api_key::ApiKey,
     backup,
     build::{self, Programs},
     check, container_secrets, doctor,
@@ -23,7 +26,7 @@ use crate::{
     logs,
     machines::{self, Apply, Machine},
     package::Package,
-    packaged, payment_provider, real_shop,
+    packaged, payment_provider, process_names, real_shop,
     region::{self, RegionArgs},
     replace, restore,
     resume::{self, Decision},
@@ -43,6 +46,9 @@ pub const NEED_SOURCES: [&str; 4] = ["test", "sqlx-prepare", "bench", "package"]
 /// Run, break and test the whole storefront on this machine.
 #[derive(Debug, Parser)]
 #[command(name = "cargo deploy", version)]
+#[command(
+    after_help = "`cargo deploy orders`, `catalog`, `accounts` and `inventoryctl` run that program for the local shop, or for the one in --name."
+)]
 pub struct Cli {
     #[command(subcommand)]
     command: Command,
@@ -107,6 +113,9 @@ enum Command {
         #[command(flatten)]
         at: Named,
     },
+    /// Create a key for the admin API
+    #[command(subcommand)]
+    ApiKey(ApiKey),
     /// Let your own shop sell with PAYMENTS=none after it had a payment provider
     RemovePaymentProvider(RealShop),
     /// Stop all processes and keep the data
@@ -118,7 +127,7 @@ enum Command {
     Status(Listed),
     /// Print the log of a process
     Logs {
-        /// Name of the process, as `status` shows it
+        /// Name of the process, as `status` shows it, or of a service that has only one
         process: String,
         /// Print new lines until Ctrl-C
         #[arg(short, long)]
@@ -226,8 +235,9 @@ impl RealShop {
         let settings = real_shop::find(&dir, self.settings.as_deref())?;
         let missing = || {
             format!(
-                "the shop has no settings file; `{} init` writes one",
-                launcher()
+                "the shop has no settings file; `{} init` writes one{}",
+                launcher(),
+                self.at.others()
             )
         };
         Ok((dir, settings.with_context(missing)?))
@@ -236,11 +246,25 @@ impl RealShop {
 
 impl Named {
     fn machine(&self) -> anyhow::Result<Option<Machine>> {
-        // The packaged shop runs until it has moved.
-        match self.name == "default" && !packaged::is_home() {
-            true => Machine::load(),
-            false => Ok(None),
-        }
+        Machine::named(&self.name)
+    }
+
+    /// The end of a message about a shop that may be the wrong one.
+    fn others(&self) -> String {
+        shops::others(&self.name).map_or_else(String::new, |others| format!("; {others}"))
+    }
+
+    fn open_log(&self, process: &str) -> anyhow::Result<File> {
+        let dir = self.of_launcher()?;
+        let logged = dir.logged();
+        ensure!(
+            !logged.is_empty(),
+            "the topology {:?} has no logs{}",
+            self.name,
+            self.others()
+        );
+        let path = dir.log_of(&process_names::resolve(process, &logged)?);
+        File::open(&path).with_context(|| format!("cannot read {}", path.display()))
     }
 
     /// The folder of a launcher's shop, for a command that systemd replaces on a shop's machines.
@@ -269,10 +293,14 @@ pub(crate) struct Several {
 impl Several {
     /// The selected processes. With `--region`, only those that run, or only those that do not.
     fn names(&self, control: &Control, running: bool) -> anyhow::Result<Vec<String>> {
-        let Some(region) = &self.region else {
-            return Ok(self.processes.clone());
-        };
         let topology = control.status()?;
+        let Some(region) = &self.region else {
+            let known = Vec::from_iter(topology.processes.into_iter().map(|process| process.name));
+            let given = self.processes.iter();
+            return given
+                .map(|name| process_names::resolve(name, &known))
+                .collect();
+        };
         let regions: BTreeSet<&str> = topology
             .processes
             .iter()
@@ -375,6 +403,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             };
             resume::run(&topology, &decision)
         }
+        Command::ApiKey(command) => command.run(),
         Command::RemovePaymentProvider(shop) => {
             let (topology, settings) = match shop.machine()? {
                 Some(machine) => (Ok(machine.topology()), machine.settings()?),
@@ -397,7 +426,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         Command::Down(at) => {
             match at.of_launcher()?.control() {
                 Err(ControlError::NotRunning { name }) => {
-                    say(format_args!("{name} does not run"));
+                    say(format_args!("{name} does not run{}", at.others()));
                 }
                 control => {
                     control?.down()?;
@@ -430,7 +459,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             tail,
             at,
         } => {
-            logs::print(&at.of_launcher()?.open_log(&process)?, tail, follow)?;
+            logs::print(&at.open_log(&process)?, tail, follow)?;
             Ok(0)
         }
         Command::Kill(several) => {
@@ -509,7 +538,6 @@ fn split(
     running: bool,
 ) -> anyhow::Result<(Vec<String>, Vec<String>)> {
     let topology = control.status()?;
-    // The supervisor reports unknown names.
     let must_change = |name: &String| {
         let process = topology.process(name);
         process.is_none_or(|process| process.pid.is_some() == running)

@@ -7,7 +7,7 @@ pub(crate) mod monitor;
 use std::{path::Path, process::Command, thread, time::Duration};
 
 use anyhow::{Context, anyhow, bail, ensure};
-use deploy_api::{ProcessKind, Topology, installation::launcher};
+use deploy_api::{ProcessKind, Topology, installation::launcher, shops};
 use lettre::Address;
 use storefront_tls::failover::ShopProblem;
 use storefront_types::CallContext;
@@ -182,7 +182,12 @@ fn data(dir: &TopologyDir, spec: &Spec, settings: &Settings) -> Finding {
 fn processes(dir: &TopologyDir, settings: &Settings) -> Finding {
     let launcher = launcher();
     let Ok(topology) = dir.control().and_then(|control| control.status()) else {
-        bail!("the shop does not run. Start it with `{launcher} up`, or with its systemd unit");
+        let others = shops::others(&dir.name).map(|others| format!("; {others}"));
+        bail!(
+            "the shop does not run. Start it with `{launcher} up{}`, or with its systemd unit{}",
+            dir.name_flag(),
+            others.unwrap_or_default()
+        );
     };
     ensure!(
         !real_shop::has_new_settings(dir, settings),

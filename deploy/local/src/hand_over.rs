@@ -20,8 +20,9 @@ use crate::{
     topology_dir::TopologyDir,
 };
 
-/// The commands that act on the shop of a launcher.
-const OF_SHOP: [&str; 15] = [
+/// The commands that act on the shop of a launcher. `api-key` and the tools stay with root, because
+/// they write nothing into the shop's folder, and read and write files of the caller.
+const OF_SHOP: [&str; 16] = [
     "backup",
     "chaos",
     "doctor",
@@ -33,6 +34,7 @@ const OF_SHOP: [&str; 15] = [
     "replace",
     "restart",
     "restore",
+    "resume",
     "start",
     "status",
     "stop",
@@ -58,7 +60,7 @@ fn names_other_shop(arguments: &[OsString]) -> bool {
 }
 
 /// True if root runs a command for the packaged shop, and has no shop of its own.
-fn is_meant(arguments: &[OsString]) -> bool {
+pub(crate) fn is_meant(arguments: &[OsString]) -> bool {
     let is_set = |name| env::var_os(name).is_some();
     let has_own = || {
         TopologyDir::of("default")

@@ -1,5 +1,6 @@
 //! The launcher `cargo deploy`: runs a whole shop as processes on this machine.
 
+mod api_key;
 mod backup;
 mod build;
 mod cargo;
@@ -22,6 +23,7 @@ mod inventory_node;
 mod launch;
 mod links;
 mod live_page;
+mod local_shop;
 mod logs;
 mod machines;
 mod new_region;
@@ -33,6 +35,7 @@ mod parallel;
 mod payment_provider;
 mod postgres_data;
 mod postgres_roles;
+mod process_names;
 mod process_runner;
 mod quorum;
 mod real_shop;
@@ -49,6 +52,7 @@ mod sqlx_prepare;
 mod stores;
 mod supervisor;
 mod tail;
+mod tools;
 mod topology;
 mod topology_dir;
 mod up;
@@ -61,5 +65,6 @@ pub use deploy_api::installation::home as target_directory;
 pub use hand_over::hand_over_to_packaged_shop;
 pub use seed::seed;
 pub use supervisor::Supervisor;
+pub use tools::{TOOLS, continue_with_local_shop, run_tool};
 pub use topology::{Payments, Spec, SpecError};
 pub use topology_dir::TopologyDir;

@@ -12,6 +12,9 @@ use storefront_token::{Kind, add_key};
 /// Each of these services has a database with its name.
 pub(crate) const DATABASES: [&str; 4] = ["catalog", "orders", "accounts", "notifications"];
 
+/// The file with the key for the payment sandbox.
+pub(crate) const PAYMENT_KEY: &str = "payment.key";
+
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Secrets {
     /// The password of PostgreSQL's superuser.
@@ -56,7 +59,7 @@ impl Secrets {
 
     /// The file with the API key for the test payment provider. It accepts every test key.
     pub(crate) fn payment_key(data: &Path) -> anyhow::Result<PathBuf> {
-        let file = data.join("payment.key");
+        let file = data.join(PAYMENT_KEY);
         write_private(&file, b"sk_test_local")?;
         Ok(file)
     }

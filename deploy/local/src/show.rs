@@ -103,7 +103,7 @@ pub(crate) fn leader(topology: &Topology) -> Option<String> {
 }
 
 /// The address of a process in a browser.
-fn url(address: &str) -> String {
+pub(crate) fn url(address: &str) -> String {
     format!(
         "http://localhost:{}",
         address.rsplit(':').next().unwrap_or_default()
@@ -151,12 +151,15 @@ pub(crate) fn print_ready(dir: &TopologyDir, topology: &Topology, programs: &Pro
             "crash one of them".to_owned(),
         ],
         [
-            format!(
-                "  . {} && {} status",
-                dir.environment_file().display(),
-                tool("inventoryctl")
-            ),
+            format!("  {} status{name}", tool("inventoryctl")),
             "inspect the inventory".to_owned(),
+        ],
+        [
+            format!(
+                "  {} api-key create{name} --label test --permissions all",
+                launcher()
+            ),
+            "get a key for the admin API".to_owned(),
         ],
     ]);
     say(format_args!("\n{stop} The data stays."));

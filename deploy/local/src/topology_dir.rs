@@ -30,22 +30,28 @@ pub(crate) fn without_other_shop(command: &mut Command) -> &mut Command {
     command
 }
 
-/// A script that sets the variables with which `inventoryctl` finds the inventory.
-pub(crate) fn environment(topology: &Topology) -> String {
-    let mut lines = vec![format!(
-        "export INVENTORY_ENDPOINTS='{}'",
-        topology.http_of(ProcessKind::Inventory).join(",")
-    )];
+/// The variables with which `inventoryctl` finds the inventory.
+pub(crate) fn inventory_variables(topology: &Topology) -> Vec<(&'static str, String)> {
+    let nodes = topology.http_of(ProcessKind::Inventory).join(",");
+    let mut variables = vec![("INVENTORY_ENDPOINTS", nodes)];
     match &topology.inventory_tls {
-        None => lines.push("export INVENTORY_PLAINTEXT=true".to_owned()),
-        Some(TlsFiles { ca, cert, key }) => {
-            let line = |(name, path): (&str, &PathBuf)| {
-                format!("export INVENTORY_TLS_{name}='{}'", path.display())
-            };
-            lines.extend([("CA", ca), ("CERT", cert), ("KEY", key)].map(line));
-        }
+        None => variables.push(("INVENTORY_PLAINTEXT", "true".to_owned())),
+        Some(TlsFiles { ca, cert, key }) => variables.extend([
+            ("INVENTORY_TLS_CA", ca.display().to_string()),
+            ("INVENTORY_TLS_CERT", cert.display().to_string()),
+            ("INVENTORY_TLS_KEY", key.display().to_string()),
+        ]),
     }
-    lines.join("\n") + "\n"
+    variables
+}
+
+/// A script that sets [`inventory_variables`].
+pub(crate) fn environment(topology: &Topology) -> String {
+    let line = |(name, value): (&str, String)| format!("export {name}='{value}'\n");
+    inventory_variables(topology)
+        .into_iter()
+        .map(line)
+        .collect()
 }
 
 /// The directories of one topology.
@@ -155,15 +161,17 @@ impl TopologyDir {
         self.root.join("logs").join(format!("{process}.log"))
     }
 
-    pub(crate) fn open_log(&self, process: &str) -> anyhow::Result<File> {
-        let path = self.log_of(process);
-        File::open(&path).with_context(|| {
-            format!(
-                "no log at {}; `{} status` lists the processes",
-                path.display(),
-                launcher()
-            )
-        })
+    /// The processes that have a log, also while the shop does not run.
+    pub(crate) fn logged(&self) -> Vec<String> {
+        let files = fs::read_dir(self.root.join("logs"))
+            .into_iter()
+            .flatten()
+            .flatten();
+        let process =
+            |file: fs::DirEntry| Some(file.file_name().to_str()?.strip_suffix(".log")?.to_owned());
+        let mut processes = Vec::from_iter(files.filter_map(process));
+        processes.sort();
+        processes
     }
 
     pub(crate) fn environment_file(&self) -> PathBuf {

@@ -36,7 +36,9 @@ pub(crate) fn command() -> Command {
         .about("Run a whole shop on this machine, or one of its services")
         .after_help(
             "Try the demo with `storefront up`, or begin your own shop with `storefront init`. Shops \
-             keep their data in ~/.local/share/storefront, or in the folder that the variable STOREFRONT_HOME names.",
+             keep their data in ~/.local/share/storefront, or in the folder that the variable STOREFRONT_HOME names.\n\n\
+             The commands of `orders`, `catalog`, `accounts` and `inventoryctl` act on the local shop, or on the \
+             one in --name, unless their flags or variables name other stores.",
         )
         .subcommand_required(true)
         .arg_required_else_help(true)

@@ -25,10 +25,11 @@ fn main() -> ExitCode {
         disk_faults_library: include_bytes!(concat!(env!("OUT_DIR"), "/disk-faults.so")),
     });
     let called = env::args_os().next().unwrap_or_default();
-    if let Some(program) = Path::new(&called).file_name().and_then(programs::named) {
-        return (program.main)();
-    }
-    run().map(ExitCode::from).unwrap_or_else(|error| {
+    let done = match Path::new(&called).file_name().and_then(programs::named) {
+        Some(program) => deploy::continue_with_local_shop(program.name).map(|()| (program.main)()),
+        None => run().map(ExitCode::from),
+    };
+    done.unwrap_or_else(|error| {
         eprintln!("error: {}", ::command_line::explain(&error));
         ExitCode::FAILURE
     })

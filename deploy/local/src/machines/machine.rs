@@ -3,12 +3,12 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs::{File, TryLockError},
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 use anyhow::{Context, ensure};
 use deploy_api::{
-    Process, ProcessKind, SiteAccess, TlsFiles, Topology, installation::site_of_machine,
+    Process, ProcessKind, SiteAccess, TlsFiles, Topology, installation::site_of_machine, shops,
 };
 use serde::{Deserialize, Serialize};
 
@@ -118,6 +118,15 @@ impl Machine {
         Self::new(state, shared).map(Some)
     }
 
+    /// The shop with this name, if this is one of its machines.
+    pub(crate) fn named(name: &str) -> anyhow::Result<Option<Self>> {
+        // The packaged shop runs until it has moved.
+        match name == shops::DEFAULT && !packaged::is_home() {
+            true => Self::load(),
+            false => Ok(None),
+        }
+    }
+
     pub(crate) fn required() -> anyhow::Result<Self> {
         Self::load()?.context(
             "this machine belongs to no shop on several machines. See `storefront apply --help`",
@@ -170,8 +179,12 @@ impl Machine {
         all.filter(|region| region.name != self.own.name)
     }
 
+    pub(crate) fn keys_folder(&self) -> PathBuf {
+        layout::config("keys")
+    }
+
     pub(super) fn token_keys(&self) -> TokenKeys {
-        TokenKeys::in_folder(&layout::config("keys"))
+        TokenKeys::in_folder(&self.keys_folder())
     }
 
     pub(super) fn tls_files(&self, holder: &str) -> TlsFiles {

@@ -147,22 +147,8 @@ impl Shop {
         let mut command = Command::new(&path);
         match &self.topology {
             Some(topology) => {
-                let url = topology
-                    .databases
-                    .get("orders")
-                    .context("the shop has no database")?;
-                // The URL names the proxy of one region, which may be the lost one.
-                let proxies = topology.processes.iter();
-                let (running, stopped): (Vec<_>, Vec<_>) = proxies
-                    .filter(|at| at.kind == ProcessKind::Haproxy)
-                    .partition(|at| at.pid.is_some());
-                let lost = stopped.iter().find(|at| url.contains(&at.http));
-                match lost.zip(running.last()) {
-                    Some((lost, other)) => {
-                        command.env("DATABASE_URL", url.replace(&lost.http, &other.http))
-                    }
-                    None => command.env("DATABASE_URL", url),
-                };
+                let url = topology.database_url("orders");
+                command.env("DATABASE_URL", url.context("the shop has no database")?);
             }
             None if env::var_os("DATABASE_URL").is_some() => {}
             None => return Ok(None),

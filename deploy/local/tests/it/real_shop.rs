@@ -180,6 +180,15 @@ pub(crate) async fn opens_a_shop(program: &Path) {
     user.succeeds("doctor --send-to joe@shop.example");
     providers.message("joe@shop.example", "can send").await;
 
+    let key = user.succeeds("api-key create --label erp --permissions orders,sales");
+    assert!(key.contains("shopkey_"), "{key}");
+    user.succeeds("orders ledger");
+    // It replaces the invitation that `up` has printed.
+    assert!(
+        started.contains(&format!("{dashboard}/invitation")),
+        "{started}"
+    );
+    let started = user.succeeds("accounts create-owner");
     let mut words = started.split_whitespace();
     let invitation = words.find(|word| word.starts_with(&dashboard));
     let mut browser = Browser::open(&shop, &dashboard);
