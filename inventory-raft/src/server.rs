@@ -49,6 +49,7 @@ pub async fn run(
     raft: RaftListener,
     shutdown: CancellationToken,
 ) -> anyhow::Result<()> {
+    let settings = config.raft()?;
     let tls = config.tls.clone().choose()?;
     let tls = tls
         .map(|files| Tls::open_node(files, &config.cluster_id, config.node_id))
@@ -61,7 +62,7 @@ pub async fn run(
     let known_peers = KnownPeers::open(&config.data_dir, config.node_id, data_dir.id)
         .context("cannot read the list of peers")?;
     let known_peers = Arc::new(known_peers);
-    let (node, peers) = RaftNode::start(config.raft(), known_peers.clone(), tls.as_ref()).await?;
+    let (node, peers) = RaftNode::start(settings, known_peers.clone(), tls.as_ref()).await?;
     let node = Arc::new(node);
     let batcher = Batcher::start(node.clone());
     let monitor = monitor::Monitor::new(node.clone(), &config.data_dir, config.limits());

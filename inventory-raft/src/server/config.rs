@@ -1,6 +1,6 @@
 //! Command line and environment.
 
-use std::{net::SocketAddr, path::PathBuf, time::Duration};
+use std::{collections::BTreeMap, net::SocketAddr, path::PathBuf, time::Duration};
 
 use storefront_service::ListenArgs;
 use storefront_tls::TlsArgs;
@@ -8,21 +8,38 @@ use storefront_tls::TlsArgs;
 use super::monitor::Limits;
 use crate::{
     raft::RaftConfig,
-    storage::{PeerArg, members},
+    storage::{Peer, PeerArg, members},
 };
 
 /// A node of the inventory cluster, a stock ledger that Raft replicates.
 #[derive(Clone, Debug, clap::Parser)]
 #[command(name = "inventory-raft", version)]
+#[command(mut_arg("listen", |arg| arg.default_value_if("standalone", "true", "127.0.0.1:7000")))]
 pub struct Config {
+    /// Start a cluster of only this node, unless it exists. Defaults: --node-id 1 --region local
+    /// --listen 127.0.0.1:7000 --raft-listen 127.0.0.1:7001. See docs/develop/inventory-quickstart.md
+    #[arg(long)]
+    pub standalone: bool,
     /// Id of this node. Never use the id of another node, even if that node lost its data
-    #[arg(long, env = "NODE_ID")]
+    #[arg(
+        long,
+        env = "NODE_ID",
+        required = false,
+        required_unless_present = "standalone",
+        default_value_if("standalone", "true", "1")
+    )]
     pub node_id: u64,
     /// Name of the cluster. The node refuses peers of other clusters
     #[arg(long, env = "CLUSTER_ID", default_value = "inventory")]
     pub cluster_id: String,
     /// Region of this node
-    #[arg(long, env = "REGION")]
+    #[arg(
+        long,
+        env = "REGION",
+        required = false,
+        required_unless_present = "standalone",
+        default_value_if("standalone", "true", "local")
+    )]
     pub region: String,
     /// Directory for the log, the state and the snapshots
     #[arg(long, env = "DATA_DIR")]
@@ -32,7 +49,13 @@ pub struct Config {
     #[command(flatten)]
     pub tls: TlsArgs,
     /// Address for peers
-    #[arg(long, env = "RAFT_LISTEN")]
+    #[arg(
+        long,
+        env = "RAFT_LISTEN",
+        required = false,
+        required_unless_present = "standalone",
+        default_value_if("standalone", "true", "127.0.0.1:7001")
+    )]
     pub raft_listen: SocketAddr,
     /// First members, including this node: ID=REGION@CLIENT_HOST:PORT@RAFT_HOST:PORT, separated by
     /// commas
@@ -103,8 +126,27 @@ impl Config {
         }
     }
 
-    pub(super) fn raft(&self) -> RaftConfig {
-        RaftConfig {
+    fn first_members(&self) -> anyhow::Result<BTreeMap<u64, Peer>> {
+        if !self.standalone || !self.peers.is_empty() {
+            return Ok(members(&self.peers));
+        }
+        // The cluster stores both addresses, and sends clients and later members there.
+        for address in [self.listen.listen, self.raft_listen] {
+            anyhow::ensure!(
+                !address.ip().is_unspecified() && address.port() != 0,
+                "nobody can connect to {address}. Listen on one IP address and port, or name the node's addresses with --peers"
+            );
+        }
+        let own = Peer {
+            client: self.listen.listen.to_string(),
+            raft: self.raft_listen.to_string(),
+            region: self.region.clone(),
+        };
+        Ok(BTreeMap::from([(self.node_id, own)]))
+    }
+
+    pub(super) fn raft(&self) -> anyhow::Result<RaftConfig> {
+        Ok(RaftConfig {
             cluster_id: self.cluster_id.clone(),
             node_id: self.node_id,
             data_dir: self.data_dir.clone(),
@@ -112,8 +154,50 @@ impl Config {
             election_timeout: Duration::from_millis(self.election_ms),
             snapshot_every: self.snapshot_every,
             min_free_bytes: self.min_free_bytes,
-            members: members(&self.peers),
-            bootstrap: self.bootstrap,
+            members: self.first_members()?,
+            bootstrap: self.bootstrap || self.standalone,
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser;
+
+    use super::*;
+
+    fn parse(flags: &str) -> Result<Config, clap::Error> {
+        Config::try_parse_from(format!("inventory-raft --data-dir node {flags}").split(' '))
+    }
+
+    #[test]
+    fn a_standalone_node_is_its_only_member() {
+        let raft = parse("--standalone").unwrap().raft().unwrap();
+        assert!(raft.bootstrap);
+        assert_eq!(Vec::from_iter(raft.members.keys()), [&1]);
+        assert_eq!(raft.members[&1].client, "127.0.0.1:7000");
+        assert_eq!(raft.members[&1].raft, "127.0.0.1:7001");
+    }
+
+    #[test]
+    fn a_wildcard_address_needs_peers() {
+        let wildcard = "--standalone --listen 0.0.0.0:7000";
+        assert!(parse(wildcard).unwrap().raft().is_err());
+        let named = parse(&format!("{wildcard} --peers 1=eu@stock:7000@stock:7001"));
+        assert_eq!(
+            named.unwrap().raft().unwrap().members[&1].client,
+            "stock:7000"
+        );
+    }
+
+    #[test]
+    fn other_nodes_get_no_defaults() {
+        let missing = parse("--plaintext").unwrap_err().to_string();
+        for flag in ["--node-id", "--region", "--raft-listen"] {
+            assert!(missing.contains(flag), "{missing}");
         }
+        let member = parse("--node-id 2 --region eu --raft-listen 127.0.0.1:7011").unwrap();
+        assert_eq!(member.listen.listen.port(), 0);
+        assert!(!member.raft().unwrap().bootstrap);
     }
 }
