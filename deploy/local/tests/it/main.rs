@@ -26,6 +26,7 @@ mod nightly;
 mod orders;
 mod own_shop;
 mod portugal;
+mod printed;
 mod products;
 mod real_shop;
 mod running;

@@ -6,6 +6,7 @@ mod harmless;
 mod installed;
 mod launcher;
 mod membership;
+mod quickstart;
 mod real_shop;
 mod region_outage;
 mod released_shop;
