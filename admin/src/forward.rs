@@ -58,12 +58,13 @@ const CACHED_TOKENS: usize = 10_000;
 pub(crate) const HAS_SELLERS: &str = "has-sellers";
 
 /// Headers that services and clients may see.
-const FORWARDED: [HeaderName; 10] = [
+const FORWARDED: [HeaderName; 11] = [
     HeaderName::from_static(HAS_SELLERS),
     header::USER_AGENT,
     HeaderName::from_static(ADDRESS_HEADER),
     header::CONTENT_TYPE,
     header::ACCEPT,
+    header::ALLOW,
     header::IF_MATCH,
     header::ETAG,
     header::LOCATION,
