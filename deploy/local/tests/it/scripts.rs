@@ -1,4 +1,4 @@
-//! Lints Python and JavaScript.
+//! Lints Python, JavaScript and TypeScript.
 
 use std::{ffi::OsStr, process::Command};
 
@@ -31,7 +31,8 @@ fn in_workspace(program: impl AsRef<OsStr>) -> Command {
 /// The newer scripts with such a name.
 fn scripts(name: &str) -> Vec<String> {
     let mut find = in_workspace("find");
-    find.args([".", "(", "-name", "target", "-o", "-name", ".?*", ")"]);
+    find.args([".", "(", "-name", "target", "-o", "-name", ".?*"]);
+    find.args(["-o", "-name", "node_modules", ")"]);
     find.args(["-prune", "-o", "-name", name, "-print"]);
     let found = String::from_utf8(find.output().unwrap().stdout).unwrap();
     let paths = found.lines().map(|path| path.trim_start_matches("./"));
@@ -62,6 +63,6 @@ fn javascript_passes_biome() {
     succeed(
         biome
             .args(["lint", "--error-on-warnings"])
-            .args(scripts("*.js")),
+            .args(["*.js", "*.ts", "*.tsx"].into_iter().flat_map(scripts)),
     );
 }
