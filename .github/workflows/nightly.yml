@@ -18,7 +18,7 @@ jobs:
       fail-fast: false
       matrix:
         job: ["tests:1/4", "tests:2/4", "tests:3/4", "tests:4/4", kafka, alerts, bench-etcd, fuzz-targets, upgrade, speed, cluster-guide,
-              cluster-faults, machines, machines-bookworm, coverage, advisories]
+              cluster-faults, machines, machines-bookworm, coverage, advisories, clients, nextjs, schemathesis]
         debian: [bookworm]
         # This one also shows that Debian 13 can build and run the shop.
         include: [{job: everything, debian: trixie}]
@@ -37,6 +37,8 @@ jobs:
       - uses: taiki-e/install-action@v2
         with: {tool: "cargo-nextest,cargo-deny,cargo-llvm-cov"}
       - run: apt-get update && apt-get install -y --no-install-recommends jq prometheus python3-venv
+      - if: matrix.job == 'nextjs'
+        run: apt-get install -y --no-install-recommends chromium
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       # oidc-provider needs URL.parse, which Debian 12's Node.js 18 lacks.
