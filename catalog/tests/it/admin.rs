@@ -103,6 +103,10 @@ async fn a_name_in_other_letters_is_found() {
     let tags = staff.read("products/tags").await;
     assert_eq!(tags["items"], json!(["Sale", "oak, oiled"]));
     assert_eq!(names["categories"]["Kichen"]["like"][0], "Home > Kitchen");
+    for field in ["skus", "tags"] {
+        let refused = staff.post("products/names", json!({field: ["a\0b"]}));
+        refused.await.expect(400).has(field);
+    }
 
     // The same category in other letters is no second one.
     let stool = json!({"title": "Stool", "category": "home >  KITCHEN"});
