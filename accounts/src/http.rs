@@ -7,11 +7,11 @@ use axum::{
     Json, Router,
     routing::{get, post},
 };
-use storefront_service::{CompleteDocument, batch::with_batches, openapi::add_problem_members};
 use storefront_service::{
     CompleteDocument,
     batch::with_batches,
     conventions::{Conventions, DocumentConventions},
+    openapi::add_problem_members,
 };
 use storefront_types::Problem;
 use utoipa::{Modify, OpenApi};

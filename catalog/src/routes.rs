@@ -15,8 +15,8 @@ use storefront_service::database::Pool;
 use storefront_service::{
     CompleteDocument, StaffGuard,
     audit::VersionConflict,
-    openapi::{add_header, add_problem_members, operations},
     conventions::{Conventions, DocumentConventions},
+    openapi::{add_header, add_problem_members, operations},
     require_permission,
 };
 use storefront_tls::Peers;
@@ -59,11 +59,10 @@ impl Api<'_> {
 
     fn finish(self) -> (Router, utoipa::openapi::OpenApi) {
         let (routes, mut document) = self.routes.split_for_parts();
+        DocumentConventions.modify(&mut document);
         document_caching(&mut document);
         CompleteDocument.modify(&mut document);
         add_problem_members::<CatalogMembers>(&mut document);
-        DocumentConventions.modify(&mut document);
-        CompleteDocument.modify(&mut document);
         let routes = match self.resources {
             Some(all) => Conventions::new(all.pool.clone(), all.verifier.clone())
                 .with_live_fields(&["helpful", "reports"])

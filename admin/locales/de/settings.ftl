@@ -118,18 +118,6 @@ settings-script-origins-explained = Von hier kann Ihr Theme Skripte laden, etwa 
 settings-front-end-key = Serverschlüssel
 settings-front-end-key-explained = Mit diesem Schlüssel gibt der Server Ihres Frontends die IP-Adresse jedes Kunden weiter, damit nicht alle ein Limit teilen. Ein neuer Schlüssel beendet den bisherigen sofort.
 settings-front-end-key-create = Neuen Schlüssel erstellen
-## quote_hook.html
-
-settings-quote-hook = Preisdienst
-settings-quote-hook-explained = Ein Preisdienst ist ein Programm von Ihnen, das für jede Adresse Steuersätze und Versandpreise liefert, etwa örtliche Steuern oder die aktuellen Preise eines Paketdienstes. Es bekommt an der Kasse die Adresse und die Artikel.
-settings-quote-hook-url = Adresse des Dienstes (leer lassen, um nur Ihre eigenen Steuern und Versandarten zu verwenden)
-settings-quote-hook-timeout = Wartezeit in Millisekunden, höchstens 5.000
-settings-quote-hook-on-failure = Wenn er ausfällt
-settings-quote-hook-fallback = Meine eigenen Steuern und Versandarten verwenden
-settings-quote-hook-refuse = Nichts verkaufen, bis er wieder antwortet
-settings-quote-hook-secret = Geheimer Schlüssel des Preisdienstes
-settings-quote-hook-secret-explained = Ihr Programm prüft damit die Signatur des Shops. Erstellen Sie ihn, bevor Sie die Adresse eintragen. Der bisherige Schlüssel gilt noch einen Tag.
-settings-quote-hook-new-secret = Neuen Schlüssel erstellen
 
 ## assistants.html
 

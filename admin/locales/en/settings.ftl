@@ -118,18 +118,6 @@ settings-script-origins-explained = Your theme can load scripts from these, for 
 settings-front-end-key = Server key
 settings-front-end-key-explained = With this key, the server of your front end passes on each shopper’s IP address, so that shoppers do not share one rate limit. A new key ends the former one at once.
 settings-front-end-key-create = Create a new key
-## quote_hook.html
-
-settings-quote-hook = Quote hook
-settings-quote-hook-explained = A quote hook is an app of yours that supplies tax rates and shipping prices for each address, such as local sales tax or a carrier’s live prices. It gets the address and the items of each checkout.
-settings-quote-hook-url = URL (leave it empty to use only your own taxes and shipping)
-settings-quote-hook-timeout = Timeout in milliseconds, at most 5,000
-settings-quote-hook-on-failure = If it fails
-settings-quote-hook-fallback = Use my own taxes and shipping
-settings-quote-hook-refuse = Sell nothing until it works again
-settings-quote-hook-secret = Secret of the quote hook
-settings-quote-hook-secret-explained = Your app verifies the shop’s signature with it. Create it before you enter the URL. The secret that it replaces works for another day.
-settings-quote-hook-new-secret = Create a new secret
 
 ## assistants.html
 

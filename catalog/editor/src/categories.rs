@@ -115,9 +115,6 @@ fn checked(path: &str) -> Result<String, ProblemResponse> {
     Ok(names)
 }
 
-/// Returns all categories. The `ETag` is the version of the shop's profile, which has their names
-/// and positions.
-#[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = Page<AdminCategory>, headers(("ETag" = String, description = "The version in quotes. Send it as `If-Match` with a change")))))]
 /// Returns all categories. `ETag` and `version` are those of the shop's profile, which has their
 /// names and positions.
 #[utoipa::path(get, path = paths::CATEGORIES, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true)), ("x-conventions" = json!(["paging", "version"]))), responses((status = 200, body = Page<AdminCategory>)))]

@@ -41,14 +41,11 @@ use crate::{
         answer, check_prices, content, created, find, not_written, patched, product_id, published,
         seen,
     },
-    copies, names,
+    copies, front_end, names,
     own_fields::{self, ListedProduct, parse_with_own_fields},
     redirects,
     seo::Seo,
     shop, variants,
-    copies,
-    fields::parse_product,
-    front_end, names, redirects, seo, shop, variants,
 };
 
 /// A product with 2,048 variants has 400 KB.
@@ -117,7 +114,6 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(audit_log));
     document::<Seo>(routes.get_openapi_mut());
     document::<OwnFields>(routes.get_openapi_mut());
-    seo::document(routes.get_openapi_mut());
     front_end::document(routes.get_openapi_mut());
     routes
 }

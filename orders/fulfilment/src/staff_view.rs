@@ -1,7 +1,7 @@
 //! An order in the admin API: the released types, with the fields that integrations need beside theirs.
 
 use axum::response::Response;
-use orders_api::{Order, OrderDetail, OrderSummary};
+use orders_api::{Order, OrderDetail, OrderSummary, RatesSource};
 use orders_http::{Answer, calling_seller, database_failed};
 use orders_pricing::Quote;
 use orders_records::OrderAggregate;
@@ -39,6 +39,12 @@ struct LastWrite {
     #[serde(with = "time::serde::rfc3339")]
     #[schema(value_type = String, format = DateTime, required = false)]
     updated_at: OffsetDateTime,
+}
+
+#[derive(Serialize, ToSchema)]
+struct OrderRates {
+    #[schema(inline)]
+    rates_source: RatesSource,
 }
 
 /// One row of `GET /admin/v1/orders`.
@@ -89,6 +95,8 @@ pub(crate) fn document(order: &OrderAggregate, detail: &OrderDetail) -> Value {
     document["order"] = with_amounts(&detail.order, part.as_ref().unwrap_or(whole));
     let updated_at = order.updated_at();
     extend(&mut document, LastWrite { updated_at });
+    let rates_source = order.rates_source;
+    extend(&mut document, OrderRates { rates_source });
     // They belong to the shop, as its notes and tags do.
     if calling_seller().is_none() {
         extend(&mut document, &order.own_fields);
@@ -147,6 +155,7 @@ pub(crate) fn describe(api: &mut OpenApi) {
         ("OrderLine", LineAmounts::schema()),
         ("Order", ShippingAmounts::schema()),
         ("OrderDetail", LastWrite::schema()),
+        ("OrderDetail", OrderRates::schema()),
         ("OrderDetail", OwnFields::schema()),
     ] {
         if let (Some(RefOr::T(schema)), RefOr::T(more)) = (components.schemas.get_mut(name), more) {

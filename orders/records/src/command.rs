@@ -5,9 +5,8 @@ use std::collections::BTreeSet;
 use orders_api::{Address, Contact, OrderStatus, RefundBreakdown};
 use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, LocationId, Money, SellerId, Sku};
-use utoipa::ToSchema;
 use storefront_types::{Currency, LocationId, Money, OwnFields, SellerId, Sku};
+use utoipa::ToSchema;
 use uuid::Uuid;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]

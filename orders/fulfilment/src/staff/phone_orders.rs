@@ -9,11 +9,9 @@ use orders_api::{
     WayToPay, messages, paths::admin,
 };
 use orders_checkout::{
-    Bought, CartError, CartRecord, NotBought, Owner, checked, destination, not_bought, respond,
+    Bought, CartError, CartRecord, NotBought, Owner, checked, destination, not_bought,
 };
-use orders_checkout::{Bought, CartError, CartRecord, Owner, checked, not_bought};
 use orders_http::{Answer, database_failed, no_such_order, required_key, unavailable};
-use orders_http::{Answer, database_failed, required_key, unavailable};
 use orders_payments::Payments;
 use orders_pricing::{Id, Place};
 use orders_records::FieldsClaim;
@@ -178,9 +176,7 @@ impl App {
 /// `409 price-changed` with the quote; repeat it to buy at that price.
 #[utoipa::path(post, path = admin::ORDERS, extensions(("x-permission" = json!("sell"))), request_body = PhoneOrder,
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
-    responses((status = 200, body = CheckoutQuote), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 404, body = Problem)))]
-    responses((status = 200, body = CheckoutQuote), (status = 201, body = TakenOrder), (status = 202, body = TakenOrder), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
-    responses((status = 200, body = QuoteResponse), (status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem)))]
+    responses((status = 200, body = QuoteResponse), (status = 201, body = TakenOrder), (status = 202, body = TakenOrder), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn create(
     State(app): State<Arc<App>>,
     Context(context): Context,
@@ -251,14 +247,16 @@ pub(crate) async fn create(
     }
     let has_claim = !own.is_empty();
     if has_claim {
-        app.claim(shopper, &own).await?;
+        app.claim(owner.shopper, &own).await?;
         // A repetition with other fields is another request.
         choices.push_str(&format!(
             "{:?}",
             Sha256::digest(json!(own).to_string()).to_vec()
         ));
     }
-    let bought = checkouts
+    let lacks_rates = request.quote_id.as_deref() == Some(NO_QUOTE);
+    let mut bought = checkouts
+        .clone()
         .run_for_goods(&owner, key.clone(), request, (goods.units(), &choices))
         .await;
     if lacks_rates && let Err(NotBought::PriceChanged { quote, .. }) = &mut bought {
@@ -293,34 +291,10 @@ pub(crate) async fn create(
         Err(refusal) => {
             // After any other answer, an order of this key may still be recorded.
             if has_claim && matches!(refusal.0.status, 400 | 402 | 409) {
-                let released = app.states.release_own_fields(shopper).await;
+                let released = app.states.release_own_fields(owner.shopper).await;
                 released.map_err(database_failed)?;
             }
             Err(refusal)
         }
-    let lacks_rates = request.quote_id.as_deref() == Some(NO_QUOTE);
-    let mut bought = checkouts
-        .clone()
-        .run_for_goods(&owner, key.clone(), request, (goods.units(), &choices))
-        .await;
-    if lacks_rates && let Err(NotBought::PriceChanged { quote, .. }) = &mut bought {
-        checkouts.copy_rates(&owner, &colleague).await?;
-        // The refusal has the price of the cheapest method.
-        let cart = checkouts.carts.load(&owner).await?.record;
-        let chosen = checkouts.quote_at_known_rates(&owner, cart, wanted).await;
-        if let Some(chosen) = chosen.map_err(not_bought)? {
-            **quote = chosen.quote;
-        }
-    }
-    if let Ok(Bought::Placed(order)) = &bought {
-        app.states
-            .add_note(
-                order.id,
-                key.as_str(),
-                &staff.to_string(),
-                "Took this order by phone.",
-            )
-            .await
-            .map_err(database_failed)?;
     }
 }

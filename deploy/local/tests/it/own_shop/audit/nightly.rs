@@ -26,8 +26,7 @@ use crate::running::{Running, text};
 const UNCHECKED: &[(&str, &str)] = &[
     (
         "staff enter it, and nothing else has it",
-        "assistants business discount_name imported_order order_limit order_note order_own_fields reorder_point seller_terms setting shipping_name \
-        "assistants business discount_name imported_order order_limit order_note quote_hook reorder_point seller_terms setting shipping_name \
+        "assistants business discount_name imported_order order_limit order_note order_own_fields quote_hook reorder_point seller_terms setting shipping_name \
          shop_provider stock_command stock_location digital_file digital_file_part licence_key.content \
          gift_card.created_at incoming_delivery.location incoming_delivery.quantity incoming_delivery.expected_on incoming_delivery.note \
          incoming_delivery.version incoming_receipt.location *.reason *.actor",
@@ -54,8 +53,7 @@ const UNCHECKED: &[(&str, &str)] = &[
     ),
     (
         "it moves neither money nor units",
-        "_sqlx_migrations accepted_finding audit_entry cart cart_failover contact_hash_key erased_contact guest_link idempotent_request link_guess opened_download order_browser \
-        "_sqlx_migrations accepted_finding audit_entry cart cart_failover contact_hash_key erased_contact guest_link late_write link_guess opened_download order_browser \
+        "_sqlx_migrations accepted_finding audit_entry cart cart_failover contact_hash_key erased_contact guest_link idempotent_request late_write link_guess opened_download order_browser \
          payment_event postcode_guess visits_of_quarter",
     ),
     (
