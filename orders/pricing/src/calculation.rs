@@ -103,7 +103,10 @@ fn way_offers(choice: &payment_method::Choice<'_>) -> Vec<WayOffer> {
 
 fn quote_one_sub_order(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError> {
     let prices = SalePrices::of(cart);
-    let shipping_methods = shipping::offers(cart, &prices);
+    let mut shipping_methods = shipping::offers(cart, &prices);
+    if rates.has_taxes() {
+        shipping_methods.retain(|offer| is_tax_known(offer, cart));
+    }
     let chosen = match &cart.shipping_method {
         Some(id) if cart.needs_shipping() => shipping_methods.iter().find(|offer| offer.id == *id),
         _ => shipping_methods.first(),
@@ -125,10 +128,7 @@ fn quote_one_sub_order(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError
 
     let place = pick_up.as_ref().and_then(|place| taxed_at(place, cart));
     let mut taxes = tax::Taxes::new(cart, place.as_ref().unwrap_or(&cart.delivery));
-    // The hook's rates are for the shopper's address. They serve a pickup only in the same region, and
-    // only if the place has no others.
-    let is_near = |place: &Place| place.covers(cart.address.as_ref().unwrap_or(&cart.delivery));
-    if place.is_none_or(|place| is_near(&place) && !taxes.has_rates()) {
+    if place.is_none() || !taxes.has_rates() {
         taxes.prefer(rates);
     }
     let priced = lines.iter().zip(candidates.deductions(&applied, &prices));
@@ -192,6 +192,16 @@ fn quote_one_sub_order(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError
         minimum_charge::keep_payable(&mut quote, cart.smallest_payment);
     }
     Ok(quote)
+}
+
+/// The rates of a hook are for the shopper's address. They serve a pickup only in the same region, so
+/// another one needs the shop's rates. Otherwise, an address without tax would avoid that of the place.
+fn is_tax_known(offer: &Offer, cart: &Cart) -> bool {
+    let place = offer.pick_up.as_ref().and_then(|at| taxed_at(at, cart));
+    place.is_none_or(|place| {
+        place.covers(cart.address.as_ref().unwrap_or(&cart.delivery))
+            || tax::Taxes::new(cart, &place).has_rates()
+    })
 }
 
 /// The place whose taxes a shopper pays who picks up the goods.

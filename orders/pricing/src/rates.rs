@@ -136,6 +136,10 @@ impl Rates {
         }
     }
 
+    pub(crate) fn has_taxes(&self) -> bool {
+        self.tax_rates.is_some()
+    }
+
     pub(crate) fn line_ppm(&self, sku: &Sku) -> Option<u32> {
         let lines = self.tax_rates.as_ref()?.lines.as_ref()?;
         lines.get(sku.as_str()).copied()

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::{Cart, Quote, Rates, quote_with_rates};
+use crate::{Cart, PricingError, Quote, Rates, quote_with_rates};
 
 /// A lamp and a book go to New York, whose table has 4 %, and 1 % for books.
 fn cart(change: impl FnOnce(&mut Value)) -> Cart {
@@ -53,7 +53,7 @@ fn line_rates(quote: &Quote) -> Vec<u32> {
 #[test]
 fn the_tables_supply_what_the_hook_leaves_out() {
     let quote = quoted(cart(|_| {}), &express());
-    assert_eq!(methods(&quote), ["express", "store"]);
+    assert_eq!(methods(&quote), ["express"]);
     assert_eq!(line_rates(&quote), [10_000, 88_750]);
     assert_eq!(quote.shipping.tax, 114);
     assert_eq!(quote.total, 1_010 + 4_355 + 1_404);
@@ -65,9 +65,11 @@ fn the_tables_supply_what_the_hook_leaves_out() {
 }
 
 #[test]
-fn a_pickup_has_the_rates_of_its_place_if_the_shop_knows_them() {
+fn a_pickup_has_the_rates_of_its_place_or_is_not_offered() {
     let far = cart(|cart| cart["shipping_method"] = json!("store"));
-    assert_eq!(line_rates(&quoted(far, &express())), [0, 0]);
+    let rates = Rates::parse(express().to_string().as_bytes(), &far).unwrap();
+    let refused = quote_with_rates(&far, &rates);
+    assert!(matches!(refused, Err(PricingError::ShippingUnavailable)));
     let near = cart(|cart| {
         cart["shipping_method"] = json!("store");
         cart["delivery"]["region"] = json!("NJ");
