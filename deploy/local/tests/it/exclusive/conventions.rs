@@ -243,7 +243,22 @@ impl Program {
         }
     }
 
+    /// Jobs change a new order and a new gift card. Like any client, this then reads them again.
     async fn write_back(&mut self, operation: &Operation, path: &str, has_get: bool) {
+        const MAX_CHANGES: usize = 5;
+        let known = self.faults.len();
+        for _ in 0..MAX_CHANGES {
+            self.faults.truncate(known);
+            self.try_write_back(operation, path, has_get).await;
+            let is_overtaken =
+                |fault: &String| fault.contains("version-conflict") || fault.contains("read_only");
+            if !self.faults[known..].iter().any(is_overtaken) {
+                return;
+            }
+        }
+    }
+
+    async fn try_write_back(&mut self, operation: &Operation, path: &str, has_get: bool) {
         let (list, id) = path.rsplit_once('/').unwrap_or_default();
         let read = self.staff.get(if has_get { path } else { list }).await;
         let mut object = read.clone().expect(200).json();
@@ -381,8 +396,6 @@ async fn every_route_follows_the_conventions() {
             created.push(path);
         }
     }
-    // Jobs change the order and the gift card.
-    running.settle().await;
     for &(operation, path) in &of_staff {
         let Some(target) = program.target(path) else {
             continue;
