@@ -3,9 +3,10 @@
 use std::{collections::BTreeSet, fs, path::Path};
 
 /// Their tests plant a fault in a shop or in a drill's history. None is beside the pure checks.
-const PLANTING: [&str; 6] = [
+const PLANTING: [&str; 7] = [
     "src/check/cart_changes.rs",
     "src/check/confirmations.rs",
+    "src/check/event_feed.rs",
     "src/check/shelf.rs",
     "../deploy/local/tests/it/own_shop/audit.rs",
     "../deploy/local/tests/it/own_shop/audit/errors.rs",
