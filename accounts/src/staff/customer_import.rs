@@ -123,7 +123,7 @@ struct CustomerImportConfirmation {
 /// safe to repeat. Also needs the permission `customers`.
 #[utoipa::path(post, path = "/admin/v1/customers/import", params(UploadQuery, ProofQuery), request_body(content = String, content_type = "text/csv"),
     extensions(("x-permission" = json!("import"))),
-    responses((status = 200, body = ImportReport), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
+    responses((status = 200, body = Import), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
         (status = 429, body = Problem, description = "Too many imports are unfinished")))]
 async fn import(
     State(accounts): State<Arc<Accounts>>,

@@ -7,7 +7,7 @@ use axum::{
 use http::StatusCode;
 use orders_http::{Answer, cursor, database_failed, no_such_order};
 use serde::Deserialize;
-use shopify::{ImportReport, history::ImportedOrder, messages};
+use shopify::{history::ImportedOrder, messages};
 use shopify_import::{
     Import, Mode,
     requests::{self, UploadQuery},
@@ -89,7 +89,7 @@ pub(crate) async fn show(
 /// `sales` and `customers`.
 #[utoipa::path(post, path = "/admin/v1/imported-orders/import", params(UploadQuery), request_body(content = String, content_type = "text/csv"),
     extensions(("x-permission" = json!("import"))),
-    responses((status = 200, body = ImportReport), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
+    responses((status = 200, body = Import), (status = 202, body = Import, description = "The import goes on. `Location` has its progress"),
         (status = 429, body = Problem, description = "Too many imports are unfinished")))]
 pub(crate) async fn import(
     State(history): State<History>,
