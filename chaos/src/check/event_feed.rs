@@ -70,10 +70,13 @@ mod tests {
         assert_eq!(event_feed(&sound).outcome, Outcome::Pass);
         let mut with_gap = sound.clone();
         with_gap.events.remove(0);
+        let mut swapped = sound.clone();
+        swapped.events.reverse();
         let mut needless = sound;
         needless.expired.push(event(1, "noon"));
         for (kind, polled) in [
             ("event_missed", with_gap),
+            ("events_out_of_sequence", swapped),
             ("cursor_expired_without_loss", needless),
         ] {
             assert!(event_feed(&polled).violations[0].what.starts_with(kind));
