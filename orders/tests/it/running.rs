@@ -128,7 +128,12 @@ impl Running {
     /// Saves a snapshot of the inventory, as `inventoryctl snapshot save` does.
     pub(crate) async fn save_inventory(&self) -> PathBuf {
         let node = Client::new(&self.inventory_address);
-        let index = async |name: &str| node.read(admin::STATUS).await[name].as_u64().unwrap();
+        // As a stream, because the client would check it against the route of `orders` with this path.
+        let index = async |name: &str| {
+            let status = node.get(admin::STATUS).stream().await.unwrap();
+            let status: Value = serde_json::from_slice(&status.bytes().await.unwrap()).unwrap();
+            status[name].as_u64().unwrap()
+        };
         let applied = index("applied_index").await;
         node.post(admin::SNAPSHOT, json!({})).await.expect(200);
         until("the snapshot", async || {
