@@ -259,6 +259,7 @@ fn checkouts(
             orders: orders.clone(),
             clock: carts.clock.clone(),
             customer: None,
+            certificate: None,
             customers: KnownCustomers::default(),
             own: OwnUnits::default(),
         },

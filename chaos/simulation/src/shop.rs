@@ -156,6 +156,7 @@ impl Shop {
                 orders: postgres,
                 clock: self.world.clone(),
                 customer: None,
+                certificate: None,
                 customers: KnownCustomers::default(),
                 own: OwnUnits::default(),
             },

@@ -5,8 +5,6 @@
 use storefront_types::Country;
 use texts::code::fold;
 
-use crate::cart::TaxRate;
-
 /// Countries, the beginnings of postcodes, and the regions of ISO 3166-2 that they belong to.
 const REGIONS: [(&str, &str, &str); 14] = [
     ("ES", "35", "GC"),
@@ -27,6 +25,9 @@ const REGIONS: [(&str, &str, &str); 14] = [
 
 /// Shorter digits are the code of a region, such as `6` for Styria.
 const MIN_POSTCODE: usize = 3;
+
+/// The longest postcodes, those of Iran, have this many digits.
+const MAX_POSTCODE: usize = 10;
 
 /// The members of the EU, and Monaco, which counts as France (Directive 2006/112/EC, Article 7).
 const VAT_AREA: &str =
@@ -68,23 +69,21 @@ pub fn is_in_vat_area(country: &str, postal_code: &str) -> bool {
 
 /// Returns the region with taxes of its own that a postcode belongs to. A longer one goes before a
 /// shorter one.
-pub(crate) fn special<'a>(
+pub(crate) fn special(
     country: Country,
     postal_code: &str,
-    rates: impl IntoIterator<Item = &'a TaxRate>,
-) -> Option<&'a String> {
+    has_rates: impl Fn(&str) -> bool,
+) -> Option<String> {
     let code = plain(country.as_str(), postal_code);
     let mut known = REGIONS.iter();
     let named = known.find(|(of, start, _)| *of == country.as_str() && code.starts_with(start));
-    let has_code = |region: &&String| {
-        named.is_some_and(|(.., name)| *name == region.as_str())
-            || is_postcode(region) && code.starts_with(region.as_str())
-    };
-    let rates = rates.into_iter().filter(|rate| rate.country == country);
-    rates
-        .filter_map(|rate| rate.region.as_ref())
-        .filter(has_code)
+    let prefixes = (MIN_POSTCODE..=MAX_POSTCODE).filter_map(|digits| code.get(..digits));
+    prefixes
+        .filter(|prefix| is_postcode(prefix))
+        .chain(named.map(|(.., region)| *region))
+        .filter(|region| has_rates(region))
         .max_by_key(|region| region.len())
+        .map(str::to_owned)
 }
 
 /// Returns whether a region in the settings is the beginning of a postcode, such as `78266` for

@@ -207,9 +207,12 @@ fn is_tax_known(offer: &Offer, cart: &Cart) -> bool {
 /// The place whose taxes a shopper pays who picks up the goods.
 fn taxed_at(pick_up: &PickUpPlace, cart: &Cart) -> Option<Place> {
     let place = Place::of(pick_up)?;
-    let special = area::special(place.country, &pick_up.address.postal_code, &cart.tax_rates);
+    let special = area::special(place.country, &pick_up.address.postal_code, |region| {
+        let mut rates = cart.tax_rates.iter();
+        rates.any(|rate| rate.country == place.country && rate.region.as_deref() == Some(region))
+    });
     Some(Place {
-        region: special.cloned().or(place.region),
+        region: special.or(place.region),
         country: place.country,
     })
 }

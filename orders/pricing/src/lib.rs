@@ -14,6 +14,7 @@ mod check;
 mod combine;
 mod commission;
 mod conditions;
+mod local_rates;
 mod minimum_charge;
 mod names;
 mod payment_method;
@@ -30,6 +31,7 @@ mod shipping;
 mod steps;
 mod sub_orders;
 mod tax;
+mod tax_basis;
 #[cfg(test)]
 mod tests;
 
@@ -41,6 +43,7 @@ pub use cart::{
 pub use commission::{Commission, SellerTerms};
 pub use conditions::same_code;
 pub use discount::{Buy, Class, Conditions, Discount, Effect, Get, Items, MAX_AMOUNT, Off, Per};
+pub use local_rates::{LocalRate, LocalRates, LocalTable};
 pub use names::Names;
 use orders_api::discount_rule as discount;
 pub use orders_api::{DiscountReason, Id, InvalidId};
@@ -57,6 +60,7 @@ pub use refund::refund;
 pub use setting::{MarketSettings, Setting, TaxZone};
 pub use settings::Settings;
 pub use sub_orders::sellers_without_delivery;
+pub use tax_basis::{Jurisdiction, TaxBasis, TaxCertificate};
 
 pub use payment_method::{Terms, Wanted, WaysToPay};
 

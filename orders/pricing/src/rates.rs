@@ -136,6 +136,12 @@ impl Rates {
         }
     }
 
+    /// Removes the tax rates of the hook and of the cart, for a buyer with an exemption certificate.
+    pub fn exempt(&mut self, cart: &mut Cart) {
+        self.tax_rates = None;
+        cart.tax_rates.clear();
+    }
+
     pub(crate) fn has_taxes(&self) -> bool {
         self.tax_rates.is_some()
     }

@@ -58,7 +58,8 @@ pub struct TaxZone {
     pub id: Id,
     pub country: Country,
     /// Without a region, the rates apply to the whole country. A region with rates does not use
-    /// those of its country.
+    /// those of its country. Three or more digits are the beginning of a postcode, which in the US
+    /// keeps the exemptions of its state.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Name>)]
     pub region: Option<String>,

@@ -4,6 +4,7 @@ mod delivery;
 mod discounts;
 mod locations;
 mod markets;
+mod taxes;
 #[cfg(test)]
 mod tests;
 
@@ -16,9 +17,10 @@ use time::OffsetDateTime;
 
 use crate::{
     PricingError,
-    cart::{Cart, Customer, DeliveryPlace, Line, Market, Method, Place, TaxRate},
+    cart::{Cart, Customer, DeliveryPlace, Line, Market, Method, Place},
     commission::SellerTerms,
     discount::Discount,
+    local_rates::LocalRates,
     setting::{MarketSettings, Setting},
 };
 
@@ -33,7 +35,8 @@ struct SellerSettings {
 #[derive(Clone, Debug)]
 pub struct Settings {
     markets: Vec<MarketSettings>,
-    taxes: BTreeMap<Country, Vec<TaxRate>>,
+    taxes: BTreeMap<Country, taxes::Zones>,
+    local_rates: LocalRates,
     shipping: Vec<Method>,
     automatic: Vec<Discount>,
     /// A released shop can have several codes that are the same today, such as `SAVE-10` with a
@@ -56,7 +59,7 @@ impl Default for Settings {
 impl FromIterator<Setting> for Settings {
     fn from_iter<T: IntoIterator<Item = Setting>>(settings: T) -> Self {
         let mut markets = Vec::new();
-        let mut taxes = BTreeMap::<_, Vec<_>>::new();
+        let mut taxes = BTreeMap::<_, taxes::Zones>::new();
         let mut shipping = Vec::new();
         let mut automatic = Vec::new();
         let mut by_code = BTreeMap::<_, Vec<_>>::new();
@@ -67,10 +70,15 @@ impl FromIterator<Setting> for Settings {
         for setting in settings {
             match setting {
                 Setting::Market(market) => markets.push(market),
-                Setting::Tax(zone) => taxes
-                    .entry(zone.country)
-                    .or_default()
-                    .extend(zone.into_rates()),
+                Setting::Tax(zone) => {
+                    for rate in zone.into_rates() {
+                        let zones = taxes.entry(rate.country).or_default();
+                        let zone = zones.entry(rate.region.unwrap_or_default()).or_default();
+                        // If the settings repeat a category, the highest rate counts.
+                        let ppm = zone.entry(rate.category).or_default();
+                        *ppm = rate.ppm.max(*ppm);
+                    }
+                }
                 Setting::Shipping(method) => {
                     let list = match method.seller.clone() {
                         Some(seller) => &mut by_seller.entry(seller).or_default().shipping,
@@ -106,6 +114,7 @@ impl FromIterator<Setting> for Settings {
         Self {
             markets,
             taxes,
+            local_rates: LocalRates::new(),
             shipping,
             automatic,
             by_code,
@@ -142,25 +151,13 @@ impl Settings {
             country: market.default_country,
             region: None,
         };
-        let DeliveryPlace {
-            taxes: delivery,
-            address,
-        } = delivery.map_or(by_default.into(), DeliveryPlace::with_code);
+        let place = delivery.map_or(by_default.into(), DeliveryPlace::with_code);
         let entered: BTreeMap<&Id, &Discount> = codes
             .iter()
             .filter_map(|code| self.discount_of(code))
             .map(|discount| (&discount.id, discount))
             .collect();
         let codes = codes.into_iter().map(|code| self.spelled(&code)).collect();
-        let mut tax_rates = self
-            .taxes
-            .get(&delivery.country)
-            .cloned()
-            .unwrap_or_default();
-        // Who picks up the goods pays the tax of that place.
-        for country in self.places().filter(|country| *country != delivery.country) {
-            tax_rates.extend(self.taxes.get(&country).into_iter().flatten().cloned());
-        }
         let mut cart = Cart {
             now,
             market: Market {
@@ -169,9 +166,9 @@ impl Settings {
                 tax_included: market.tax_included,
                 shipping_tax: market.shipping_tax,
             },
-            tax_rates,
-            delivery,
-            address,
+            tax_rates: self.tax_rates(&place),
+            delivery: place.taxes,
+            address: place.address,
             lines,
             shipping_methods: self.shipping.clone(),
             shipping_method: None,

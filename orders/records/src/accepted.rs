@@ -6,7 +6,7 @@ use std::{cell::RefCell, collections::BTreeSet};
 
 use inventory_api::{MAX_MEMO_BYTES, Memo, Reservation};
 use orders_api::{Address, Contact, Order, OrderLine, OrderStatus, RatesSource, order_number};
-use orders_pricing::{Priced, QuoteLine};
+use orders_pricing::{Priced, QuoteLine, TaxBasis};
 use serde::{Deserialize, Serialize};
 use storefront_types::{IdempotencyKey, Money, OrderId, ShopperId, Sku};
 use time::OffsetDateTime;
@@ -40,6 +40,9 @@ pub struct AcceptedOrder {
     /// PostgreSQL has it as a member of the price.
     #[serde(default, skip_serializing_if = "RatesSource::is_shop")]
     pub rates_source: RatesSource,
+    /// PostgreSQL has it as a member of the price.
+    #[serde(default, skip_serializing_if = "TaxBasis::is_empty")]
+    pub tax_basis: TaxBasis,
     /// The title of each line.
     pub titles: Vec<String>,
     /// Goods that need no shipping, such as a course. PostgreSQL has them as a member of the price.
@@ -148,6 +151,7 @@ impl AcceptedOrder {
         other.return_urls.clone_from(&self.return_urls);
         other.priced.language.clone_from(&self.priced.language);
         other.rates_source = self.rates_source;
+        other.tax_basis.clone_from(&self.tax_basis);
         other.priced.names.clone_from(&self.priced.names);
         other.priced.time_zone.clone_from(&self.priced.time_zone);
         other

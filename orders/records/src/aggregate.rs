@@ -13,7 +13,7 @@ use orders_api::{
     UnitsOf, order_number,
 };
 use orders_outbox::Units;
-use orders_pricing::{Priced, QuoteLine};
+use orders_pricing::{Priced, QuoteLine, TaxBasis};
 use serde::Deserialize;
 use sqlx::{AssertSqlSafe, PgConnection, Row, postgres::PgRow, types::Json};
 use storefront_types::{Money, OrderId, OwnFields, Quantity, SellerId, ShopperId, Sku};
@@ -37,6 +37,7 @@ pub struct OrderAggregate {
     pub shopper: ShopperId,
     pub priced: Priced,
     pub rates_source: RatesSource,
+    pub tax_basis: TaxBasis,
     pub placed_at: OffsetDateTime,
     pub state: OrderState,
     pub address: Address,
@@ -125,6 +126,7 @@ pub(crate) const ASKED_ORDER: &str = "
         (select jsonb_build_object('external_id', external_id, 'metadata', metadata) from order_own_fields where order_id = asked.id) as own_fields,
         coalesce(price -> 'no_shipping', '[]') as no_shipping,
         coalesce(price -> 'rates_source', to_jsonb('shop'::text)) as rates_source,
+        coalesce(price -> 'tax_basis', jsonb_build_object()) as tax_basis,
         array(select title from order_item where order_id = asked.id and position > 0 order by position) as titles,
         array(select to_jsonb(done) from
             (select version, change, status, actor, reason, at from order_transition where order_id = asked.id) done
@@ -164,6 +166,7 @@ impl OrderAggregate {
         let Json::<Priced>(priced) = order.try_get("price")?;
         let Json::<BTreeSet<Sku>>(no_shipping) = order.try_get("no_shipping")?;
         let Json(rates_source) = order.try_get("rates_source")?;
+        let Json(tax_basis) = order.try_get("tax_basis")?;
         let Json(address) = order.try_get("delivery_address")?;
         let contact: Option<Json<Contact>> = order.try_get("contact")?;
         let history: Vec<Json<TransitionRow>> = order.try_get("history")?;
@@ -177,6 +180,7 @@ impl OrderAggregate {
             no_shipping,
             priced,
             rates_source,
+            tax_basis,
             placed_at: order.try_get("placed_at")?,
             address,
             contact: contact.map(|contact| contact.0),
@@ -242,6 +246,7 @@ impl OrderAggregate {
             shopper: order.shopper,
             priced: order.priced.clone(),
             rates_source: order.rates_source,
+            tax_basis: order.tax_basis.clone(),
             placed_at: order.placed_at(),
             state: OrderState::placed(&order.priced).with_services(&order.no_shipping),
             no_shipping: order.no_shipping.clone(),

@@ -4,7 +4,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use orders_api::RatesSource;
 use orders_outbox::{Line, OrderEvent, OrderPlaced, OutboxRow};
-use orders_pricing::{Priced, QuoteLine};
+use orders_pricing::{Priced, QuoteLine, TaxBasis};
 use serde::Serialize;
 use storefront_types::{Money, OrderId, Sku};
 use time::OffsetDateTime;
@@ -56,6 +56,8 @@ struct StoredPrice<'a> {
     no_shipping: &'a BTreeSet<Sku>,
     #[serde(skip_serializing_if = "RatesSource::is_shop")]
     rates_source: RatesSource,
+    #[serde(skip_serializing_if = "TaxBasis::is_empty")]
+    tax_basis: &'a TaxBasis,
 }
 
 /// The columns of `order_item`.
@@ -121,6 +123,7 @@ pub(crate) fn columns<'a>(
             priced: &content.priced,
             no_shipping: &content.no_shipping,
             rates_source: content.rates_source,
+            tax_basis: &content.tax_basis,
         };
         orders.prices.push(json(serde_json::to_string(&price))?);
         orders.contacts.push(

@@ -138,8 +138,8 @@ impl OrderStore {
                      and not exists (select from document where order_id = shop_order.id)
                      and not exists (select from document_due where order_id = shop_order.id)
                      and not exists (select from seller_document where order_id = shop_order.id)
-                 then price - 'billing' else price end
-             where id = any($5) and (contact is not null or status = 'cancelled' and price ? 'billing')",
+                 then (price - 'billing') #- '{tax_basis,certificate}' else price end
+             where id = any($5) and (contact is not null or status = 'cancelled' and (price ? 'billing' or (price -> 'tax_basis') ? 'certificate'))",
         );
         let erase = erase
             .bind(person.shopper_id.uuid())

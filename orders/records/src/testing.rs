@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use orders_api::{Address, Contact, RatesSource};
-use orders_pricing::{Line, Priced, Settings, quote};
+use orders_pricing::{Line, Priced, Settings, TaxBasis, quote};
 use storefront_types::{Currency, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -71,6 +71,7 @@ pub fn accepted(shopper: u128, lines: &[(&str, u32, i64)]) -> AcceptedOrder {
         no_shipping: BTreeSet::new(),
         priced,
         rates_source: RatesSource::Shop,
+        tax_basis: TaxBasis::default(),
         codes: Vec::new(),
         placed_at_ms: 1_000,
         payment: None,

@@ -14,7 +14,7 @@ use catalog_api::PriceQuote;
 use orders_api::{
     Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, MAX_CART_CODES, PartGoods,
 };
-use orders_pricing::{DeliveryPlace, Place, Priced};
+use orders_pricing::{DeliveryPlace, Place, Priced, TaxBasis};
 use orders_records::EnteredCard;
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Money, OrderId, Sku};
@@ -176,6 +176,8 @@ pub struct CartQuote {
     /// `None` without a quote hook, and in a quote that a released version has written.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rates: Option<QuotedRates>,
+    #[serde(default, skip_serializing_if = "TaxBasis::is_empty")]
+    pub(crate) tax_basis: TaxBasis,
 }
 
 impl CartQuote {

@@ -1,14 +1,11 @@
 //! Where the shop delivers, and at which price.
 
-use std::collections::BTreeSet;
-
 use orders_api::{Delivery, DeliveryMethod, ShippingOffer};
 use storefront_types::{Country, Currency, Money, SellerId};
 
 use super::Settings;
 use crate::{
-    area,
-    cart::{DeliveryPlace, Method, Place},
+    cart::{Method, Place},
     shipping::{self, Parcel},
 };
 
@@ -17,18 +14,6 @@ impl Settings {
     pub(crate) fn all_methods(&self) -> impl Iterator<Item = &Method> {
         let of_sellers = self.by_seller.values().flat_map(|own| &own.shipping);
         self.shipping.iter().chain(of_sellers)
-    }
-
-    /// The countries in which shoppers can pick up goods, each once.
-    pub(crate) fn places(&self) -> impl Iterator<Item = Country> {
-        let places = self
-            .shipping
-            .iter()
-            .filter_map(|method| method.pick_up.as_ref());
-        let countries: BTreeSet<Country> = places
-            .filter_map(|place| place.address.country.parse().ok())
-            .collect();
-        countries.into_iter()
     }
 
     /// Returns whether a shipping method delivers to a country, or to a part of it.
@@ -42,36 +27,11 @@ impl Settings {
         self.all_methods().any(covers)
     }
 
-    /// The place of an address. Some parts of a country have taxes of their own, and only the postcode
-    /// tells them apart. The name of such a part counts only until the postcode is known.
-    pub fn place(
-        &self,
-        country: Country,
-        region: Option<String>,
-        postal_code: &str,
-    ) -> DeliveryPlace {
-        let place = Place { country, region }.with_code();
-        let rates = self.taxes.get(&country).into_iter().flatten();
-        let by_postcode = area::special(country, postal_code, rates);
-        let needs_no_postcode = |region: &&String| {
-            postal_code.trim().is_empty() || !area::is_code(country.as_str(), region)
-        };
-        let named = place.region.as_ref().filter(needs_no_postcode);
-        let taxes = Place {
-            region: by_postcode.or(named).cloned(),
-            country,
-        };
-        DeliveryPlace {
-            address: (place != taxes).then_some(place),
-            taxes,
-        }
-    }
-
     /// Returns whether tax or shipping can differ within a country.
     pub fn has_regions(&self, country: Country) -> bool {
         let mut taxes = self.taxes.get(&country).into_iter().flatten();
         let zones = self.all_methods().flat_map(|method| &method.zones);
-        taxes.any(|rate| rate.region.is_some())
+        taxes.any(|(region, _)| !region.is_empty())
             || zones
                 .filter(|zone| zone.country == country)
                 .any(|zone| zone.region.is_some())

@@ -14,7 +14,8 @@ use orders_api::{
 use orders_payments::Payments;
 use orders_pricing::{
     Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Names, Offer, Priced, PricingError,
-    Rates, Settings, Subject, Wanted, WayOffer, WaysToPay, coupon_sku, gift_card_sku,
+    Rates, Settings, Subject, TaxBasis, TaxCertificate, Wanted, WayOffer, WaysToPay, coupon_sku,
+    gift_card_sku,
 };
 use orders_records::EnteredCard;
 use storefront_types::{CallContext, Currency, Money, OrderId, SellerId, ShopperId, Sku};
@@ -93,6 +94,7 @@ pub(crate) struct Input {
     rates: Rates,
     /// `None` without a quote hook.
     pub(crate) of_hook: Option<QuotedRates>,
+    pub(crate) tax_basis: TaxBasis,
 }
 
 impl Input {
@@ -112,6 +114,8 @@ pub struct Quotes {
     pub clock: Arc<dyn Clock>,
     /// The account of the shopper. Guests have no discounts for customers.
     pub customer: Option<ShopperId>,
+    /// The buyer pays no tax. Only staff decide that.
+    pub certificate: Option<TaxCertificate>,
     pub customers: KnownCustomers,
     pub own: OwnUnits,
 }
@@ -158,8 +162,12 @@ impl Quotes {
             None => None,
         };
         let of_hook = stored.as_ref().map(StoredRates::quoted);
-        let rates = stored.and_then(|stored| stored.rates).unwrap_or_default();
+        let mut rates = stored.and_then(|stored| stored.rates).unwrap_or_default();
         rates.replace_methods(&mut input);
+        let certificate = self.certificate.clone();
+        if certificate.is_some() {
+            rates.exempt(&mut input);
+        }
         input.shipping_method = choice.method;
         input.seller_methods = choice.seller_methods;
         input.payment = choice.payment;
@@ -267,7 +275,9 @@ impl Quotes {
             names: Names::used(&input, &quote),
             quote,
         };
+        let jurisdiction = settings.jurisdiction(&input, &rates, &priced.quote);
         let input = Input {
+            tax_basis: TaxBasis::new(jurisdiction, certificate),
             cart: input,
             rates,
             of_hook,
@@ -434,6 +444,7 @@ pub(crate) fn stored(
         address: delivery.address,
         priced,
         rates: None,
+        tax_basis: TaxBasis::default(),
     }
 }
 

@@ -219,6 +219,7 @@ impl Checkouts {
         };
         let of_hook = input.of_hook.clone();
         let rates_source = input.rates_source();
+        let tax_basis = input.tax_basis.clone();
         let same_price = quotes::same_price(cart.id, &priced, input);
         let mut unused_codes = Vec::new();
         if !cart.codes.is_empty()
@@ -231,6 +232,7 @@ impl Checkouts {
         let delivery = delivery.ok_or(NotBought::NotDelivered)?;
         let quote = CartQuote {
             rates: of_hook,
+            tax_basis,
             ..quotes::stored(cart, delivery, priced, self.carts.clock.now_s())
         };
         if let Some(rates) = &mut rates {

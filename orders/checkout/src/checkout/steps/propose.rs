@@ -2,7 +2,7 @@
 //! price than the one shown.
 
 use orders_api::{RatesSource, WayToPay};
-use orders_pricing::Priced;
+use orders_pricing::{Priced, TaxBasis};
 use orders_records::{AcceptedOrder, PaymentChoice};
 use storefront_types::Sku;
 use texts::zone::Zone;
@@ -29,6 +29,9 @@ pub(super) enum Refusal {
     NoCart,
     Because(NotBought),
 }
+
+/// A price, and what its order keeps beside it.
+type Price = (Priced, RatesSource, TaxBasis);
 
 impl From<NotBought> for Refusal {
     fn from(reason: NotBought) -> Self {
@@ -102,7 +105,7 @@ impl Checkouts {
         asked: &Asked,
         cart: &CartRecord,
         choice: &Choice,
-    ) -> Option<(Priced, RatesSource)> {
+    ) -> Option<Price> {
         let wanted = asked.quote.as_ref()?.price;
         let last = cart.quote.as_ref()?;
         if !self.is_fresh(last.at, self.price_valid) {
@@ -115,14 +118,15 @@ impl Checkouts {
         {
             let is_blocked = self.quotes.has_blocked_card(&last.priced).await;
             let source = QuotedRates::source_of(last.rates.as_ref());
-            return (!is_blocked).then(|| (last.priced.clone(), source));
+            return (!is_blocked).then(|| (last.priced.clone(), source, last.tax_basis.clone()));
         }
         let locked = cart.at_prices_of(&last.priced);
         let priced = self
             .quotes
             .price_with_input(&self.services.context, &locked, choice.clone());
         let (priced, input) = priced.await.ok()?;
-        (price_hash(cart.id, &priced) == wanted).then_some((priced, input.rates_source()))
+        let source = input.rates_source();
+        (price_hash(cart.id, &priced) == wanted).then_some((priced, source, input.tax_basis))
     }
 
     async fn current_price(
@@ -130,19 +134,20 @@ impl Checkouts {
         asked: &Asked,
         cart: &mut CartRecord,
         choice: Choice,
-    ) -> Result<(Priced, RatesSource), Refusal> {
+    ) -> Result<Price, Refusal> {
         let has_changed = self.refresh_prices(&asked.owner, cart).await?;
         if !asked.means(cart) {
             return Err(Refusal::NoCart);
         }
         self.check_lines(cart)?;
         let context = &self.services.context;
-        let (priced, source) = match self.quotes.price_with_input(context, cart, choice).await {
-            Ok((priced, input)) => (priced, input.rates_source()),
-            // A refusal, not an outage: the inventory still says whether the request has bought.
-            Err(NoQuote::NoRates) => return Err(Refusal::OtherPrice),
-            Err(reason) => return Err(NotBought::from(reason).into()),
-        };
+        let (priced, source, tax_basis) =
+            match self.quotes.price_with_input(context, cart, choice).await {
+                Ok((priced, input)) => (priced, input.rates_source(), input.tax_basis),
+                // A refusal, not an outage: the inventory still says whether the request has bought.
+                Err(NoQuote::NoRates) => return Err(Refusal::OtherPrice),
+                Err(reason) => return Err(NotBought::from(reason).into()),
+            };
         let is_expected = match &asked.quote {
             Some(quote) => price_hash(cart.id, &priced) == quote.price,
             // Without a quote, the shopper saw only the total of the cart.
@@ -155,7 +160,7 @@ impl Checkouts {
             }
         };
         is_expected
-            .then_some((priced, source))
+            .then_some((priced, source, tax_basis))
             .ok_or(Refusal::OtherPrice)
     }
 
@@ -194,7 +199,7 @@ impl Checkouts {
         &self,
         asked: &Asked,
         cart: &CartRecord,
-        (priced, rates_source): (Priced, RatesSource),
+        (priced, rates_source, tax_basis): Price,
     ) -> Result<AcceptedOrder, NotBought> {
         let request = &asked.request;
         let payments = &self.services.payments;
@@ -229,6 +234,7 @@ impl Checkouts {
                 ..priced
             },
             rates_source,
+            tax_basis,
             codes: cart.entered_codes(),
             placed_at_ms: self.carts.clock.now_ms(),
             return_urls: asked.urls.for_cart(asked.cart).filter(|_| needs_payment),

@@ -1,0 +1,176 @@
+//! Finds the tax rates of a place by key, so that a quote reads only its own.
+
+use std::collections::BTreeMap;
+
+use orders_api::PickUpPlace;
+use storefront_types::Country;
+
+use super::Settings;
+use crate::{
+    area,
+    cart::{Cart, DeliveryPlace, Place, STANDARD, TaxRate},
+    local_rates::{LocalRate, LocalRates},
+    quote::Quote,
+    rates::Rates,
+    tax_basis::Jurisdiction,
+};
+
+/// Parts per million for each tax category.
+pub(super) type Categories = BTreeMap<String, u32>;
+
+/// The zones of a country by region. The whole country has the empty one.
+pub(super) type Zones = BTreeMap<String, Categories>;
+
+/// Only there does a local rate add to that of its region. Elsewhere, a postcode with rates of its own
+/// is outside its region's tax, like Livigno.
+const HAS_LOCAL_TAX: &str = "US";
+
+fn region_of(place: &Place) -> &str {
+    place.region.as_deref().unwrap_or_default()
+}
+
+/// The place that the address names.
+fn named(place: &DeliveryPlace) -> &Place {
+    place.address.as_ref().unwrap_or(&place.taxes)
+}
+
+/// The exemptions and special rates of a state. A category that only repeats the state's standard
+/// rate follows the local one.
+fn inherited(state: &Categories) -> Categories {
+    let standard = state.get(STANDARD);
+    let mut special = state.clone();
+    special.retain(|category, ppm| category != STANDARD && (*ppm == 0 || Some(&*ppm) != standard));
+    special
+}
+
+impl Settings {
+    /// A table counts only while its state has a tax zone.
+    #[must_use]
+    pub fn with_local_rates(self, local_rates: LocalRates) -> Self {
+        Self {
+            local_rates,
+            ..self
+        }
+    }
+
+    pub fn local_rates(&self) -> &LocalRates {
+        &self.local_rates
+    }
+
+    fn zone(&self, country: Country, region: &str) -> Option<&Categories> {
+        self.taxes.get(&country)?.get(region)
+    }
+
+    /// The rates of the state that an address names, if the shop collects its sales tax.
+    fn registered(&self, address: &Place) -> Option<&Categories> {
+        let state = address.region.as_deref()?;
+        let is_state = address.country.as_str() == HAS_LOCAL_TAX && !area::is_postcode(state);
+        self.zone(address.country, state).filter(|_| is_state)
+    }
+
+    fn uploaded(&self, address: &Place, zip: &str) -> Option<&LocalRate> {
+        self.registered(address)?;
+        self.local_rates.get(region_of(address))?.get(zip)
+    }
+
+    /// The place of an address. Some parts of a country have taxes of their own, and only the postcode
+    /// tells them apart. The name of such a part counts only until the postcode is known.
+    pub fn place(
+        &self,
+        country: Country,
+        region: Option<String>,
+        postal_code: &str,
+    ) -> DeliveryPlace {
+        let place = Place { country, region }.with_code();
+        let by_postcode = area::special(country, postal_code, |region| {
+            self.zone(country, region).is_some() || self.uploaded(&place, region).is_some()
+        });
+        let needs_no_postcode = |region: &String| {
+            postal_code.trim().is_empty() || !area::is_code(country.as_str(), region)
+        };
+        let taxes = Place {
+            region: by_postcode.or_else(|| place.region.clone().filter(needs_no_postcode)),
+            country,
+        };
+        DeliveryPlace {
+            address: (place != taxes).then_some(place),
+            taxes,
+        }
+    }
+
+    fn place_of_pickup(&self, pick_up: &PickUpPlace) -> Option<DeliveryPlace> {
+        let address = &pick_up.address;
+        let country = address.country.parse().ok()?;
+        Some(self.place(country, address.region.clone(), &address.postal_code))
+    }
+
+    /// The rates that a region or postcode has of its own. A typed rate goes before an uploaded one.
+    fn own_rates(&self, place: &DeliveryPlace) -> Option<Categories> {
+        let region = place.taxes.region.as_deref()?;
+        let uploaded = || {
+            let local = self.uploaded(named(place), region)?;
+            Some(Categories::from([(STANDARD.to_owned(), local.ppm)]))
+        };
+        let own = self.zone(place.taxes.country, region).cloned();
+        let own = own.or_else(uploaded)?;
+        let state = place.address.as_ref().and_then(|at| self.registered(at));
+        let mut rates = state.map(inherited).unwrap_or_default();
+        rates.extend(own);
+        Some(rates)
+    }
+
+    fn rates_at(&self, place: &DeliveryPlace) -> Vec<TaxRate> {
+        let country = place.taxes.country;
+        let (region, rates) = match self.own_rates(place) {
+            Some(rates) => (place.taxes.region.clone(), rates),
+            None => (None, self.zone(country, "").cloned().unwrap_or_default()),
+        };
+        let rate = |(category, ppm): (String, u32)| TaxRate {
+            country,
+            region: region.clone(),
+            category,
+            ppm,
+        };
+        rates.into_iter().map(rate).collect()
+    }
+
+    /// The rates of an address, and those of the places for pickup, whose tax the shopper pays there.
+    pub(super) fn tax_rates(&self, delivery: &DeliveryPlace) -> Vec<TaxRate> {
+        let pickups = self.shipping.iter();
+        let pickups = pickups.filter_map(|method| self.place_of_pickup(method.pick_up.as_ref()?));
+        let mut rates = self.rates_at(delivery);
+        for rate in pickups.flat_map(|place| self.rates_at(&place)) {
+            if !rates.contains(&rate) {
+                rates.push(rate);
+            }
+        }
+        rates
+    }
+
+    /// Where the tax of a cart's quote belongs. `None` if that is a whole country.
+    pub fn jurisdiction(&self, cart: &Cart, hook: &Rates, quote: &Quote) -> Option<Jurisdiction> {
+        let pick_up = quote.shipping.pick_up.as_ref();
+        let place = match pick_up {
+            Some(pick_up) => self.place_of_pickup(pick_up)?,
+            None => DeliveryPlace {
+                taxes: cart.delivery.clone(),
+                address: cart.address.clone(),
+            },
+        };
+        let address = named(&place);
+        let region = region_of(&place.taxes);
+        let mut found = Jurisdiction::of_address(address.country, address.region.as_deref());
+        let is_typed = !region.is_empty() && self.zone(address.country, region).is_some();
+        if !area::is_postcode(region) {
+            if is_typed {
+                found.region = Some(region.to_owned());
+            }
+        } else if pick_up.is_some() || !hook.has_taxes() {
+            let uploaded = self.uploaded(address, region).filter(|_| !is_typed);
+            let name = uploaded.map(|local| local.name.as_str());
+            let name = name.filter(|name| !name.is_empty());
+            found.local = Some(name.unwrap_or(region).to_owned());
+        }
+        (found.region.is_some() || found.local.is_some()).then_some(found)
+    }
+}
