@@ -24,7 +24,6 @@ use minijinja::{Value, value::Serde};
 use serde_json::json;
 use storefront_service::{Context, ProblemResponse};
 use storefront_token::Permission;
-use texts::zone::Zone;
 use time::OffsetDateTime;
 
 use self::{
@@ -37,7 +36,7 @@ use crate::{
     cookie,
     forward::Services,
     openapi, period,
-    reader::{ReadError, Reader},
+    reader::{Home, ReadError, Reader},
     resource::Resource,
     session, strict,
     templates::{problem_page, render},
@@ -75,7 +74,7 @@ pub(crate) async fn show(
     };
     period::complete(&mut query.pairs, default_period);
     reader.values = query.placeholders(&parameters);
-    let (mut variables, zone) = match load(&reader, page, &query).await {
+    let (mut variables, home) = match load(&reader, page, &query).await {
         Ok(loaded) => loaded,
         Err(error) => return error_page(error),
     };
@@ -88,7 +87,7 @@ pub(crate) async fn show(
             "report_year",
             period::report_year(OffsetDateTime::now_utc()).into(),
         ),
-        ("zone", zone.to_string().into()),
+        ("zone", home.zone.to_string().into()),
         ("staff", strict::response(&json!(*reader.staff), token)),
         ("may", Serde(reader.staff.all_permissions()).into()),
         ("id", id.map(|(_, id)| id).into()),
@@ -101,8 +100,10 @@ pub(crate) async fn show(
         ("undo", query.undo.into()),
     ]);
     view::for_seller(reader.staff.seller.as_ref(), || {
-        view::in_zone(&zone, || {
-            render(page.template, Value::from_pairs(variables))
+        view::in_zone(&home.zone, || {
+            view::in_country(home.country, || {
+                render(page.template, Value::from_pairs(variables))
+            })
         })
     })
 }
@@ -118,12 +119,12 @@ fn error_page(error: ReadError) -> Response {
     }
 }
 
-/// Returns the variables that come from services, and the shop's time zone.
+/// Returns the variables that come from services, and the shop's time zone and country.
 async fn load(
     reader: &Reader<'_>,
     page: &Page,
     query: &PageQuery,
-) -> Result<(BTreeMap<&'static str, Value>, Zone), ReadError> {
+) -> Result<(BTreeMap<&'static str, Value>, Home), ReadError> {
     let main = async {
         match page.main {
             Some(path) if query.selects_all => selection::all(reader, path).await,
@@ -141,8 +142,8 @@ async fn load(
             _ => None,
         }
     };
-    let (main, (optional, has_sellers), zone, operations) =
-        tokio::join!(main, read_optional(reader, page), reader.zone(), operations);
+    let (main, (optional, has_sellers), home, operations) =
+        tokio::join!(main, read_optional(reader, page), reader.home(), operations);
     let is_unstocked = page.path == routes::SKU
         && matches!(main, Err(ReadError::Refused(StatusCode::NOT_FOUND, _)));
     let main = match main {
@@ -169,10 +170,10 @@ async fn load(
         query,
         main: &main,
         optional: &optional,
-        zone: &zone,
+        zone: &home.zone,
     };
     variables.extend(sources.variables(page.path).await?);
-    Ok((variables, zone))
+    Ok((variables, home))
 }
 
 /// Also returns whether the shop has sellers.

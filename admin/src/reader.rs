@@ -6,12 +6,12 @@ use accounts_api::StaffToken;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
-use orders_api::StoredBusiness;
+use orders_api::BusinessWithDetails;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 use storefront_service::ProblemResponse;
 use storefront_types::CallContext;
-use texts::zone::Zone;
+use texts::{country::Profile, zone::Zone};
 use time::OffsetDateTime;
 
 use crate::{
@@ -53,6 +53,14 @@ fn filled(path: &str, values: &BTreeMap<String, String>) -> String {
     values.iter().fold(path.to_owned(), |path, (name, value)| {
         path.replace(&format!("{{{name}}}"), value)
     })
+}
+
+/// Where the shop is.
+#[derive(Default)]
+pub(crate) struct Home {
+    pub(crate) zone: Zone,
+    /// `None` for a shop that has not named its country.
+    pub(crate) country: Option<&'static Profile>,
 }
 
 pub(crate) struct Reader<'a> {
@@ -126,12 +134,18 @@ impl Reader<'_> {
             .ok()
     }
 
-    /// The time zone of the shop, or UTC if `orders` does not answer.
-    pub(crate) async fn zone(&self) -> Zone {
+    /// UTC and no country if `orders` does not answer.
+    pub(crate) async fn home(&self) -> Home {
         let business = self.optional("business").await;
-        let zone = business
-            .and_then(|business| business.parse::<StoredBusiness>().ok()?.zone.parse().ok());
-        zone.unwrap_or_default()
+        let read = business.and_then(|business| business.parse::<BusinessWithDetails>().ok());
+        read.map_or_else(Home::default, |read| Home {
+            zone: read.business.zone.parse().unwrap_or_default(),
+            country: read.details.profile(),
+        })
+    }
+
+    pub(crate) async fn zone(&self) -> Zone {
+        self.home().await.zone
     }
 
     /// The shop's local time.

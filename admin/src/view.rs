@@ -1,6 +1,9 @@
 //! Filters and functions of the templates.
 
-use std::{cell::RefCell, sync::LazyLock};
+use std::{
+    cell::{Cell, RefCell},
+    sync::LazyLock,
+};
 
 use catalog_api::Supply;
 use inventory_api::Stock;
@@ -11,6 +14,7 @@ use minijinja::{
 use orders_api::{Address, MAX_PRINTED_DOCUMENTS, WayToPay};
 use storefront_types::{Country, Currency, Money, SellerId};
 use texts::{
+    country::Profile,
     term,
     zone::{self, Zone},
 };
@@ -52,6 +56,9 @@ thread_local! {
     /// The time zone of the shop, while this thread renders a page. Macros do not see the values of
     /// their page.
     static ZONE: RefCell<Zone> = RefCell::default();
+
+    /// The country of the shop, likewise.
+    static COUNTRY: Cell<Option<&'static Profile>> = const { Cell::new(None) };
 
     /// The seller for whom this thread renders a page.
     static SELLER: RefCell<Option<SellerId>> = const { RefCell::new(None) };
@@ -104,6 +111,14 @@ pub(crate) fn in_zone<T>(zone: &Zone, render: impl FnOnce() -> T) -> T {
     ZONE.replace(zone.clone());
     let rendered = render();
     ZONE.take();
+    rendered
+}
+
+/// Renders a page with the units, carriers and dates of a country.
+pub(crate) fn in_country<T>(country: Option<&'static Profile>, render: impl FnOnce() -> T) -> T {
+    COUNTRY.set(country);
+    let rendered = render();
+    COUNTRY.set(None);
     rendered
 }
 
@@ -240,6 +255,7 @@ pub(crate) fn environment() -> Environment<'static> {
             .is_some_and(Supply::is_digital)
     });
     pages.add_function("zones", zones);
+    pages.add_function("shop_country", || Value::from(Serde(COUNTRY.get())));
     pages.add_function("eu_countries", eu_countries);
     pages.add_function("all_countries", all_countries);
     pages.add_function("all_currencies", all_currencies);

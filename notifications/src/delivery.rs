@@ -16,6 +16,7 @@ use crate::{
     alert::ProductData,
     bank_account::NEW_IBAN,
     batch::Batch,
+    business::CurrentBusiness,
     kind::{BACK_IN_STOCK, CHECKOUT_OPT_IN, CODE, Kind, MESSAGE, NEWSLETTER, WITHDRAWAL_NOTICE},
     letter::{Facts, Letter, OrderSummary, withdrawal_of},
     look::Look,
@@ -38,6 +39,7 @@ pub(crate) struct Delivery {
     pub(crate) admission: Admission,
     pub(crate) providers: Providers,
     pub(crate) brand: CurrentBrand,
+    pub(crate) business: CurrentBusiness,
     /// Without a slash at its end.
     pub(crate) public_url: String,
     pub(crate) lease: Duration,
@@ -330,6 +332,9 @@ impl Delivery {
         }
         let brand = self.brand.get(&background_context()).await;
         letter.look = Look::new(&brand, &self.public_url);
+        if let Ok(business) = self.business.get().await {
+            letter.look.business = business;
+        }
         match self.providers.send(message.id, to, &letter).await {
             Ok(()) => {
                 if is_requested && let Err(error) = self.stop_list.release(to).await {

@@ -8,6 +8,7 @@ mod advice;
 mod alert;
 mod bank_account;
 mod batch;
+mod business;
 mod config;
 mod consent;
 mod database;

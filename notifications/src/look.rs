@@ -1,15 +1,17 @@
-//! The logo and the colors of an e-mail.
+//! The logo, the colors and the sender's business of an e-mail.
 
 use catalog_api::{
     Branding,
     color::{self, Palette},
 };
+use orders_api::PublicBusiness;
 use serde::Serialize;
 
 #[derive(Clone, Debug, Default, Serialize)]
 pub(crate) struct Look {
     logo: Option<String>,
     colors: Palette,
+    pub(crate) business: PublicBusiness,
 }
 
 impl Look {
@@ -23,6 +25,7 @@ impl Look {
         Self {
             logo: brand.logo.as_deref().map(url),
             colors: color.map(Palette::of).unwrap_or_default(),
+            business: PublicBusiness::default(),
         }
     }
 }

@@ -5,7 +5,8 @@ use std::time::Duration;
 use http::StatusCode;
 use orders_api::{
     BankAccountNotice, ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell,
-    OrdersToTellRequest, PartForSeller, SkuOnSale, SkusOnSale, StockRequest, VoidedPayment, paths,
+    OrdersToTellRequest, PartForSeller, PublicBusiness, SkuOnSale, SkusOnSale, StockRequest,
+    VoidedPayment, paths,
 };
 use storefront_service::background_context;
 use storefront_tls::{Peers, failover::Primary};
@@ -64,6 +65,11 @@ impl Orders {
             .find(paths::BANK_ACCOUNT_NOTICES)
             .await?
             .unwrap_or_default())
+    }
+
+    /// An older version does not say.
+    pub(crate) async fn business(&self) -> Result<PublicBusiness, String> {
+        Ok(self.find(paths::PUBLIC_BUSINESS).await?.unwrap_or_default())
     }
 
     /// An older version knows none.

@@ -19,6 +19,7 @@ use crate::{
     admission::Admission,
     alert::watch_stock,
     bank_account::watch_bank_accounts,
+    business::CurrentBusiness,
     config::{ServeArgs, secret},
     database,
     delivery::Delivery,
@@ -80,10 +81,12 @@ pub async fn serve(
         language: args.order_language.clone(),
         readiness: readiness.clone(),
     };
+    let orders = Orders::new(&args.orders);
     let delivery = Arc::new(Delivery {
         admission: Admission::new(queue.sql.clone()),
         queue,
-        orders: Orders::new(&args.orders),
+        business: CurrentBusiness::new(orders.clone()),
+        orders,
         stop_list,
         providers,
         brand,

@@ -121,6 +121,10 @@ pub struct ServeArgs {
     /// Name of the shop until staff set one in the dashboard
     #[arg(long, env = "SHOP_NAME")]
     pub shop_name: Option<String>,
+    /// Country of the business, such as US, until staff set one. A new shop gets its market, shipping
+    /// method and tax rates
+    #[arg(long, env = "SHOP_COUNTRY")]
+    pub shop_country: Option<String>,
     /// Seconds for which a shopper can buy at a price that the cart showed
     #[arg(long, env = "PRICE_VALID_S", default_value_t = 900)]
     pub price_valid_s: u64,

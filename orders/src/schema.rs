@@ -4,8 +4,9 @@ use std::time::Duration;
 
 use orders_db::{Connections, DatabaseError};
 use orders_records::OrderLinks;
-use orders_settings::{CurrentSettings, SettingStore};
+use orders_settings::{BusinessStore, CurrentSettings, SettingStore};
 use storefront_service::{Readiness, jobs::Job};
+use storefront_types::Country;
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 
@@ -30,6 +31,8 @@ pub(crate) struct SchemaKeeper {
     pub(crate) sql: Connections,
     pub(crate) links: OrderLinks,
     pub(crate) settings: CurrentSettings,
+    pub(crate) business: BusinessStore,
+    pub(crate) first_country: Option<Country>,
     pub(crate) readiness: Readiness,
     pub(crate) is_migrated: CancellationToken,
 }
@@ -75,6 +78,9 @@ impl SchemaKeeper {
             orders_db::migrate(&self.url).await?;
         }
         orders_db::make_months(&self.sql, OffsetDateTime::now_utc()).await?;
+        if let Some(country) = self.first_country {
+            self.business.add_country(country).await?;
+        }
         SettingStore::new(self.sql.clone()).add_defaults().await?;
         self.links.load().await
     }

@@ -49,11 +49,17 @@ fn start(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Job
 
     let verifier = Verifier::open(&args.token_keys_file)?;
     let features = Features::new(args, sql.clone(), Sessions(verifier.clone()), &mut jobs)?;
+    let named = args.shop_country.as_deref().filter(|name| !name.is_empty());
+    let first_country = named.map(texts::term::country).transpose();
+    let first_country =
+        first_country.map_err(|error| anyhow::anyhow!("SHOP_COUNTRY: {}", error.message()))?;
     let keeper = SchemaKeeper {
         url: args.database.url.clone(),
         sql: sql.clone(),
         links: features.checkout.links.clone(),
         settings: features.settings.current.clone(),
+        business: features.settings.business.clone(),
+        first_country,
         readiness: readiness.clone(),
         is_migrated: CancellationToken::new(),
     };

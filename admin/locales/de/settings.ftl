@@ -145,10 +145,15 @@ settings-assistants-profile = Adresse ihres Profils (für Links nicht nötig)
 
 settings-new-invoices-show-these = Neue Rechnungen zeigen diese Angaben. Frühere ändern sich nicht.
 settings-name-of-business = Name des Unternehmens
+settings-country-of-business = Land
+settings-country-not-set = Nicht angegeben
+settings-business-email = E-Mail-Adresse
+settings-business-phone = Telefonnummer
+settings-business-contact-is-public = Kunden sehen diese E-Mail-Adresse und Telefonnummer.
 settings-tax-number = Steuernummer oder USt-IdNr.
-settings-email-address-and-phone = E-Mail-Adresse und Telefonnummer
+settings-email-address-and-phone = Kontaktzeilen auf Belegen
 settings-time-zone-of-shop = Zeitzone des Shops
-settings-follow-default-market = Wie der Standardmarkt
+settings-follow-default-market = Wie das Land
 settings-days-discounts-publications = Tage, Rabatte, Veröffentlichungen und Rechnungen richten sich nach dieser Zeitzone.
 
 ## search.html

@@ -145,10 +145,15 @@ settings-assistants-profile = Profile URL (not needed for links)
 
 settings-new-invoices-show-these = New invoices show these lines. Earlier ones do not change.
 settings-name-of-business = Business name
+settings-country-of-business = Country
+settings-country-not-set = Not set
+settings-business-email = Email address
+settings-business-phone = Phone number
+settings-business-contact-is-public = Customers see this email address and phone number.
 settings-tax-number = Tax number
-settings-email-address-and-phone = Email address and phone number
+settings-email-address-and-phone = Contact lines on documents
 settings-time-zone-of-shop = Time zone
-settings-follow-default-market = Follow the default market
+settings-follow-default-market = Follow the country
 settings-days-discounts-publications = Days, discounts, publications and invoices follow the clocks of this zone.
 
 ## search.html

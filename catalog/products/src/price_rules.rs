@@ -1,9 +1,9 @@
-//! How the markets of the shop show prices. `orders` decides it, and PostgreSQL has a copy for all
-//! regions, for the search index and for exports.
+//! How the markets of the shop show prices, and the business behind it. `orders` decides both, and
+//! PostgreSQL has a copy for all regions, for the search index and for exports.
 
 use std::time::Duration;
 
-use orders_api::{PriceRules, paths};
+use orders_api::{PriceRules, PriceRulesWithBusiness, paths};
 use sqlx::{PgConnection, types::Json};
 use storefront_service::database::Pool;
 use storefront_service::{background_context, jobs::Job};
@@ -21,12 +21,16 @@ const INTERVAL: Duration = Duration::from_millis(500);
 const START: Duration = Duration::from_secs(5);
 
 pub async fn read(sql: &mut PgConnection) -> Result<PriceRules, sqlx::Error> {
+    Ok(read_with_business(sql).await?.rules)
+}
+
+async fn read_with_business(sql: &mut PgConnection) -> Result<PriceRulesWithBusiness, sqlx::Error> {
     let find = "select content from search_setting where name = $1";
-    let found: Option<Json<PriceRules>> = sqlx::query_scalar(find)
+    let found: Option<Json<PriceRulesWithBusiness>> = sqlx::query_scalar(find)
         .bind(PRICE_RULES)
         .fetch_optional(sql)
         .await?;
-    Ok(found.map_or_else(PriceRules::default, |Json(rules)| rules))
+    Ok(found.map(|Json(rules)| rules).unwrap_or_default())
 }
 
 /// The day in the shop's time zone, or in UTC until a catalog has heard from `orders`.
@@ -55,7 +59,7 @@ async fn update(
     pool: &Pool,
     orders: &Peers,
     settings: Option<String>,
-    stored: &mut Option<(String, PriceRules)>,
+    stored: &mut Option<(String, PriceRulesWithBusiness)>,
 ) -> anyhow::Result<()> {
     let answer = orders
         .get(&background_context(), paths::PRICE_RULES)
@@ -65,13 +69,13 @@ async fn update(
         "`orders` responded with {}",
         answer.status()
     );
-    let rules: PriceRules = serde_json::from_slice(answer.body())?;
+    let rules: PriceRulesWithBusiness = serde_json::from_slice(answer.body())?;
     let known = settings.map(|settings| (settings, rules.clone()));
     if known.is_some() && known == *stored {
         return Ok(());
     }
     *stored = None;
-    if read(&mut *pool.acquire().await?).await? == rules {
+    if read_with_business(&mut *pool.acquire().await?).await? == rules {
         *stored = known;
         return Ok(());
     }

@@ -215,6 +215,7 @@ impl Indexer {
                 || before.state.brand_images != snapshot.state.brand_images
                 || before.state.front_end != snapshot.state.front_end
                 || before.state.price_rules != snapshot.state.price_rules
+                || before.state.business != snapshot.state.business
                 || before.state.sellers != snapshot.state.sellers
         }) {
             // The languages, currencies, sellers and reductions of products can change too.

@@ -1,6 +1,6 @@
 //! Products, prices and the shop, for shoppers and services.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
 use axum::{
     Json,
@@ -19,7 +19,7 @@ use catalog_products::{
     store::SHOP,
 };
 use http::{HeaderMap, header};
-use orders_api::paths::PRICE_RULES;
+use orders_api::{PriceRules, PriceRulesWithBusiness, paths::PRICE_RULES};
 use serde::Deserialize;
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field, page_limit,
@@ -366,7 +366,10 @@ async fn price_rules(
     headers: HeaderMap,
 ) -> Result<Response, ProblemResponse> {
     let rules = catalog
-        .read(|snapshot, _| Arc::clone(&snapshot.state.price_rules))
+        .read(|snapshot, _| {
+            let rules = PriceRules::clone(&snapshot.state.price_rules);
+            PriceRulesWithBusiness::new(rules, snapshot.state.business.clone())
+        })
         .await?;
-    Ok(cacheable_json(&headers, &*rules, SHOP))
+    Ok(cacheable_json(&headers, &rules, SHOP))
 }

@@ -53,7 +53,10 @@ pub use assistants::{AssistantPlatform, Assistants, PlatformKey, StoredAssistant
 pub use balance::{ManualPayment, OrderBalance, PaymentStatus};
 pub use bank_account::BankAccountNotice;
 pub use billing::Billing;
-pub use business::{Business, StoredBusiness};
+pub use business::{
+    Business, BusinessDetails, BusinessWithDetails, PriceRulesWithBusiness, PublicBusiness,
+    StoredBusiness,
+};
 pub use cart::{
     Cart, CartChange, CartLine, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest,
     MAX_CART_LINES, MAX_LINE_QUANTITY,
@@ -147,7 +150,9 @@ pub mod paths {
     pub const GUEST_CONTACTS: &str = "/internal/v1/guest-contacts/{id}";
     /// `GET`: whether the shop delivers to a country, such as `DE`.
     pub const DELIVERS: &str = "/internal/v1/delivery/{country}";
-    /// `GET` [`crate::PriceRules`]. `orders` and the catalog have this path.
+    /// `GET` [`crate::PublicBusiness`].
+    pub const PUBLIC_BUSINESS: &str = "/internal/v1/business";
+    /// `GET` [`crate::PriceRulesWithBusiness`]. `orders` and the catalog have this path.
     pub const PRICE_RULES: &str = "/internal/v1/price-rules";
     /// `GET` [`crate::ContractTexts`] in a language such as `de`.
     pub const CONTRACT_TEXTS: &str = "/internal/v1/contract-texts/{language}";

@@ -1,4 +1,4 @@
-//! The business behind the shop: the seller on invoices, and the shop's time zone.
+//! The business behind the shop: the seller on invoices, and the shop's country and time zone.
 //!
 //! It has a table of its own, because older versions read all rows of `setting` and would not know
 //! its kind.
@@ -8,16 +8,17 @@ use std::{
     time::Duration,
 };
 
-use orders_api::{Business, StoredBusiness, messages};
+use orders_api::{Business, BusinessDetails, PublicBusiness, StoredBusiness, messages};
 use orders_db::{Connections, DatabaseError, Wakeup, within};
 use serde_json::Value;
 use sqlx::{Connection, Row, types::Json};
 use storefront_service::{
     audit::{self, VersionConflict},
     jobs::Job,
+    merge_patch,
 };
-use storefront_types::FieldError;
-use texts::{clean, zone::Zone};
+use storefront_types::{Country, FieldError};
+use texts::{Email, PhoneNumber, clean, country::Profile, zone::Zone};
 
 /// A change counts everywhere after this time.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
@@ -29,10 +30,12 @@ const MAX_NAME: usize = 200;
 const MAX_ADDRESS: usize = 1_000;
 const MAX_TAX_NUMBER: usize = 100;
 const MAX_CONTACT: usize = 500;
+const MAX_PHONE: usize = 40;
 
 /// The market that sells where no other one does is the default one.
 const READ: &str = "
     select (select version from business) as version, (select value from business) as value,
+        (select value from business_details) as details,
         (select value ->> 'default_country' from setting where kind = 'market'
          order by value ->> 'countries' <> '[]', value ->> 'currency' is not null, id limit 1) as country";
 
@@ -40,11 +43,12 @@ const READ: &str = "
 #[derive(Clone, Debug)]
 pub struct Known {
     pub business: Business,
+    pub details: BusinessDetails,
     /// 0 until staff save it for the first time.
     pub version: i64,
     /// The time zone of the shop.
     pub zone: Zone,
-    /// The country of the default market, such as `DE`. Empty while the shop has no market.
+    /// The country of the business, or else of the default market, such as `DE`. Empty without both.
     pub country: String,
 }
 
@@ -75,6 +79,7 @@ impl BusinessStore {
         };
         let known = Known {
             business: default.clone(),
+            details: BusinessDetails::default(),
             version: 0,
             zone: Zone::utc(),
             country: String::new(),
@@ -107,22 +112,37 @@ impl BusinessStore {
         Arc::clone(&known)
     }
 
+    /// Like [`Self::known`], but a process that has just started reads the business first.
+    pub(crate) async fn current(&self) -> Result<Arc<Known>, DatabaseError> {
+        let known = self.known();
+        match known.country.is_empty() {
+            true => self.read().await.map(Arc::new),
+            false => Ok(known),
+        }
+    }
+
     pub async fn read(&self) -> Result<Known, DatabaseError> {
         let row = within(sqlx::query(READ).fetch_one(&self.sql)).await?;
         let stored: Option<Json<Business>> = row.try_get("value")?;
         let business = stored.map_or_else(|| (*self.default).clone(), |stored| stored.0);
-        let country: String = row.try_get::<Option<_>, _>("country")?.unwrap_or_default();
+        let details: Option<Json<BusinessDetails>> = row.try_get("details")?;
+        let details = details.map(|details| details.0).unwrap_or_default();
+        let of_market: Option<String> = row.try_get("country")?;
+        let own = details.country.map(|country| country.to_string());
+        let country = own.or(of_market).unwrap_or_default();
         let chosen = business
             .time_zone
             .as_deref()
             .and_then(|name| name.parse().ok());
         let known = Known {
             zone: chosen
+                .or_else(|| details.profile().map(Profile::time_zone))
                 .or_else(|| Zone::of_country(&country))
                 .unwrap_or_default(),
             country,
             version: row.try_get::<Option<i64>, _>("version")?.unwrap_or(0),
             business,
+            details,
         };
         let mut last = self.known.write().unwrap_or_else(PoisonError::into_inner);
         *last = Arc::new(known.clone());
@@ -131,8 +151,17 @@ impl BusinessStore {
 
     /// Replaces the business if it still has the version of `before`.
     pub async fn save(&self, before: &Known, business: &Business) -> Result<Saved, DatabaseError> {
-        let to_value = |business: &Business| serde_json::to_value(business).unwrap_or(Value::Null);
-        let [old, new] = [&before.business, business].map(to_value);
+        self.save_with(before, business, &before.details).await
+    }
+
+    pub(crate) async fn save_with(
+        &self,
+        before: &Known,
+        business: &Business,
+        details: &BusinessDetails,
+    ) -> Result<Saved, DatabaseError> {
+        let old = document(&before.business, &before.details);
+        let new = document(business, details);
         let saved = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
@@ -143,10 +172,17 @@ impl BusinessStore {
                  where business.version = $1 returning version",
             )
             .bind(before.version)
-            .bind(&new)
+            .bind(Json(business))
             .fetch_optional(&mut *transaction)
             .await?;
             if let Some(version) = version {
+                sqlx::query(
+                    "insert into business_details (value) values ($1)
+                     on conflict (is_only) do update set value = excluded.value",
+                )
+                .bind(Json(details))
+                .execute(&mut *transaction)
+                .await?;
                 let from = Some((before.version, &old));
                 audit::record_change(&mut transaction, OBJECT, from, Some((version, &new))).await?;
             }
@@ -159,6 +195,17 @@ impl BusinessStore {
             return Ok(Saved::Now(now));
         }
         self.conflict(before.version, now.version).await
+    }
+
+    /// Names the country of a business that has none.
+    pub async fn add_country(&self, country: Country) -> Result<(), DatabaseError> {
+        let add = sqlx::query(
+            "insert into business_details (value) values (jsonb_build_object('country', $1::text))
+             on conflict (is_only) do update set value = business_details.value || excluded.value
+             where business_details.value ->> 'country' is null",
+        );
+        within(add.bind(country.as_str()).execute(&self.sql)).await?;
+        self.read().await.map(drop)
     }
 
     /// Explains why the business no longer has the version `seen`.
@@ -182,6 +229,15 @@ impl BusinessStore {
 }
 
 impl Known {
+    /// `None` for a shop that has not named its country.
+    pub fn profile(&self) -> Option<&'static Profile> {
+        self.details.profile()
+    }
+
+    pub(crate) fn public(&self) -> PublicBusiness {
+        PublicBusiness::new(self.business.clone(), self.details.clone())
+    }
+
     pub fn shown(&self, shop_url: &str) -> StoredBusiness {
         let business = self.business.clone();
         StoredBusiness {
@@ -195,6 +251,37 @@ impl Known {
             version: self.version,
         }
     }
+}
+
+/// The business as one object, as staff read and change it.
+pub(crate) fn document(business: &Business, details: &BusinessDetails) -> Value {
+    let mut document = serde_json::to_value(business).unwrap_or_default();
+    merge_patch(
+        &mut document,
+        serde_json::to_value(details).unwrap_or_default(),
+    );
+    document
+}
+
+/// Like [`checked`].
+pub(crate) fn checked_details(mut details: BusinessDetails) -> (BusinessDetails, Vec<FieldError>) {
+    let mut mistakes = Vec::new();
+    details.email = clean::line(&details.email);
+    details.phone = clean::line(&details.phone);
+    if !details.email.is_empty() {
+        match Email::parse(&details.email) {
+            Ok(email) => email.as_str().clone_into(&mut details.email),
+            Err(reason) => mistakes.push(FieldError::new("email", reason)),
+        }
+    }
+    if clean::length(&details.phone) > MAX_PHONE {
+        mistakes.push(FieldError::new("phone", messages::too_long(MAX_PHONE)));
+    } else if !details.phone.is_empty()
+        && let Err(reason) = PhoneNumber::parse(&details.phone, details.country)
+    {
+        mistakes.push(FieldError::new("phone", reason));
+    }
+    (details, mistakes)
 }
 
 /// Removes what nobody sees, and names each wrong field.

@@ -33,6 +33,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .merge(pricing_openapi::routes());
     let internal = Router::new()
         .route(paths::ASSISTANTS, get(assistants::for_edge))
+        .route(paths::PUBLIC_BUSINESS, get(business::public))
         .route(paths::DELIVERS, get(price_rules::delivers))
         .route(paths::PRICE_RULES, get(price_rules::price_rules))
         .route(paths::CONTRACT_TEXTS, get(contract_texts::show));

@@ -8,6 +8,7 @@ pub mod address;
 pub mod clean;
 pub mod code;
 mod contact;
+pub mod country;
 pub mod currency;
 mod formats;
 pub mod html;

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use catalog_api::{BrandImages, Branding, ShopProfile, Texts, color, paths};
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header, uri::PathAndQuery};
 use minijinja::{Error, Value, context, value::Serde};
-use orders_api::PriceRules;
+use orders_api::{PriceRules, PriceRulesWithBusiness, PublicBusiness};
 use serde::Serialize;
 use storefront_service::{background_context, jobs::Job};
 use texts::zone::Zone;
@@ -35,6 +35,7 @@ pub(crate) struct Brand {
     pub(crate) profile: ShopProfile,
     pub(crate) images: BrandImages,
     price_rules: PriceRules,
+    pub(crate) business: PublicBusiness,
     script_origins: Vec<String>,
     pub(crate) policy: Policy,
     pub(crate) style: String,
@@ -86,7 +87,7 @@ impl Site {
             &theme,
             profile,
             images,
-            PriceRules::default(),
+            PriceRulesWithBusiness::default(),
             Vec::new(),
             Bytes::new(),
         );
@@ -130,22 +131,23 @@ impl Site {
         &self,
         source: Bytes,
         images: BrandImages,
-        mut price_rules: PriceRules,
+        mut of_orders: PriceRulesWithBusiness,
         script_origins: Vec<String>,
     ) {
         // The catalog applies them.
-        price_rules.sales.clear();
+        of_orders.rules.sales.clear();
         let brand = self.brand();
         if brand.source == source
             && brand.images == images
-            && brand.price_rules == price_rules
+            && brand.price_rules == of_orders.rules
+            && brand.business == of_orders.business
             && brand.script_origins == script_origins
         {
             return;
         }
         match serde_json::from_slice::<ShopProfile>(&source) {
             Ok(profile) => {
-                let zone = price_rules.time_zone.as_deref();
+                let zone = of_orders.rules.time_zone.as_deref();
                 let zone = zone.and_then(|name| name.parse::<Zone>().ok());
                 self.theme.set_zone(&zone.unwrap_or_default());
                 let profile = profile.or_named(self.first_name.as_deref());
@@ -153,7 +155,7 @@ impl Site {
                     &self.theme,
                     profile,
                     images,
-                    price_rules,
+                    of_orders,
                     script_origins,
                     source,
                 ));
@@ -266,6 +268,7 @@ impl Site {
             name => &profile.name, logo => &profile.logo, headline => own(&profile.headline), description => own(&profile.description),
             menu => Serde(menu), pages => Serde(pages), url => &self.url,
             prices => Serde(&brand.price_rules), has_withdrawal => brand.price_rules.has_withdrawal(),
+            business => Serde(&brand.business), country => Serde(brand.business.profile()),
             has_newsletter => profile.newsletter_in_footer, banner => &brand.images.banner,
         };
         let categories = self.categories.get();
@@ -288,7 +291,7 @@ impl Brand {
         theme: &Theme,
         profile: ShopProfile,
         images: BrandImages,
-        price_rules: PriceRules,
+        of_orders: PriceRulesWithBusiness,
         script_origins: Vec<String>,
         source: Bytes,
     ) -> Self {
@@ -306,7 +309,8 @@ impl Brand {
             source,
             profile,
             images,
-            price_rules,
+            price_rules: of_orders.rules,
+            business: of_orders.business,
             policy: Policy::new(&script_origins),
             script_origins,
             style,

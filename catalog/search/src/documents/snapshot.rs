@@ -11,7 +11,7 @@ use catalog_api::{
     BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, named_sku,
 };
 use catalog_products::{extras::Extras, hash::key, seller::Sellers};
-use orders_api::PriceRules;
+use orders_api::{PriceRules, PublicBusiness};
 use quick_cache::{Weighter, sync::Cache};
 use serde::{Deserialize, Serialize};
 use storefront_types::{ProductId, SellerId, Sku};
@@ -136,6 +136,8 @@ pub struct CommitState {
     pub(crate) front_end: FrontEndSettings,
     #[serde(default)]
     pub price_rules: Arc<PriceRules>,
+    #[serde(default)]
+    pub(crate) business: PublicBusiness,
     #[serde(default)]
     pub sellers: Arc<Sellers>,
     #[serde(default)]

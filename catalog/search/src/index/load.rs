@@ -12,7 +12,7 @@ use catalog_products::{
     redirects, rules,
     store::{BOOSTS, BRAND_IMAGES, FRONT_END, PRICE_RULES, SHOP},
 };
-use orders_api::PriceRules;
+use orders_api::PriceRulesWithBusiness;
 use sqlx::{Row, postgres::PgRow, types::Json};
 use storefront_service::database::Pool;
 use storefront_types::ProductId;
@@ -69,7 +69,7 @@ pub(super) struct Settings {
     pub(super) shop: ShopProfile,
     pub(super) brand_images: BrandImages,
     pub(super) front_end: FrontEndSettings,
-    pub(super) price_rules: PriceRules,
+    pub(super) price_rules: PriceRulesWithBusiness,
     boosts: Boosts,
 }
 

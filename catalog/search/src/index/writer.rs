@@ -4,7 +4,7 @@ use std::{collections::HashMap, sync::Arc};
 
 use catalog_api::{BrandImages, FrontEndSettings, Redirect, ShopProfile};
 use catalog_products::{hash::key, seller::Sellers};
-use orders_api::PriceRules;
+use orders_api::PriceRulesWithBusiness;
 use storefront_types::ProductId;
 use tantivy::{IndexWriter, TantivyDocument, Term, merge_policy::LogMergePolicy};
 use uuid::Uuid;
@@ -133,12 +133,14 @@ impl Writer {
         shop: ShopProfile,
         brand_images: BrandImages,
         front_end: FrontEndSettings,
-        price_rules: PriceRules,
+        of_orders: PriceRulesWithBusiness,
     ) -> bool {
+        let price_rules = of_orders.rules;
         let changed = *self.state.synonyms != synonyms
             || *self.state.shop != shop
             || self.state.brand_images != brand_images
             || self.state.front_end != front_end
+            || self.state.business != of_orders.business
             || *self.state.price_rules != price_rules;
         let sales = &self.state.price_rules.sales;
         if *sales != price_rules.sales && self.state.newest > 0 {
@@ -150,6 +152,7 @@ impl Writer {
             self.state.shop = shop.into();
             self.state.brand_images = brand_images;
             self.state.front_end = front_end;
+            self.state.business = of_orders.business;
             self.state.price_rules = price_rules.into();
         }
         changed

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::StatusCode;
-use orders_api::{DeliveryAnswer, PriceRules};
+use orders_api::{DeliveryAnswer, PriceRules, PriceRulesWithBusiness};
 use orders_http::{Answer, database_failed, unavailable};
 use storefront_service::private;
 use storefront_types::Country;
@@ -15,17 +15,13 @@ use crate::app::App;
 pub(crate) async fn price_rules(State(app): State<Arc<App>>) -> Answer {
     let settings = app.current.get().await;
     let settings = settings.ok_or_else(|| unavailable("the shop does not know its markets yet"))?;
-    let known = app.business.known();
-    // A process that has just started does not know the zone yet, and pages must not change twice.
-    let zone = match known.country.is_empty() {
-        true => app.business.read().await.map_err(database_failed)?.zone,
-        false => known.zone.clone(),
-    };
+    let known = app.business.current().await.map_err(database_failed)?;
     let rules = PriceRules {
-        time_zone: Some(zone.to_string()),
+        time_zone: Some(known.zone.to_string()),
         sales: settings.sales(time::OffsetDateTime::now_utc()),
         ..settings.price_rules()
     };
+    let rules = PriceRulesWithBusiness::new(rules, known.public());
     Ok(private(StatusCode::OK, &rules))
 }
 
