@@ -38,4 +38,8 @@ pub struct PageDetails {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     #[schema(value_type = BTreeMap<String, u32>)]
     pub weights_g: BTreeMap<Sku, u32>,
+    /// The barcode of each variant whose barcode is a valid GTIN, by SKU.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    #[schema(value_type = BTreeMap<String, String>)]
+    pub gtins: BTreeMap<Sku, String>,
 }

@@ -1,7 +1,6 @@
 //! The feed for Google Merchant Center: RSS 2.0 with Google's elements.
 
 mod chunks;
-mod gtin;
 mod language;
 mod prices;
 
@@ -15,7 +14,7 @@ pub(crate) use language::Language;
 pub(crate) use prices::Prices;
 use sqlx::types::time::OffsetDateTime;
 use storefront_types::{Currency, Money};
-use texts::html::plain;
+use texts::{gtin, html::plain};
 use url::Url;
 
 use crate::{ProductWriter, Stock, decimal};

@@ -93,6 +93,11 @@ pub(crate) fn page_details(content: &ProductRecord, reader: Reader<'_>) -> PageD
     for variant in content.variants.iter().filter(|one| one.weight_g > 0) {
         page.weights_g.insert(variant.sku.clone(), variant.weight_g);
     }
+    for variant in &content.variants {
+        if let Some(gtin) = variant.barcode.as_deref().and_then(texts::gtin::parse) {
+            page.gtins.insert(variant.sku.clone(), gtin);
+        }
+    }
     page
 }
 

@@ -30,7 +30,8 @@ async fn the_texts_are_imported_edited_served_and_exported() {
     let refused = patch(1, wrong).await.expect(400);
     refused.has("\"seo_title\"");
     refused.has("\"seo_description\"");
-    let fields = json!({"seo_title": " Desk\nlamp ", "translations": {"de": {"title": "Lampe"}}});
+    let fields = json!({"seo_title": " Desk\nlamp ", "translations": {"de": {"title": "Lampe"}},
+        "variants": {"LAMP": {"barcode": "978-3-16-148410-0"}}});
     let changed = patch(1, fields).await.expect(200).json();
     assert_eq!(changed["seo_title"], "Desk lamp");
     assert_eq!(changed["seo_description"], "Made by hand");
@@ -40,6 +41,7 @@ async fn the_texts_are_imported_edited_served_and_exported() {
     .await;
     let german = server.read("/v1/products/lamp?language=de").await;
     assert_eq!(german["seo_title"], Value::Null);
+    assert_eq!(german["gtins"], json!({"LAMP": "9783161484100"}));
 
     let folder = tempfile::tempdir().unwrap();
     let exported = folder.path().join("export.csv");

@@ -28,6 +28,23 @@ pub fn plain(html: &str) -> String {
     text.split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
+/// The beginning of [`plain`], with at most `max_chars` characters. It ends after a word if it can.
+pub fn excerpt(html: &str, max_chars: usize) -> String {
+    let text = plain(html);
+    if text.chars().nth(max_chars).is_none() {
+        return text;
+    }
+    let mut start: String = text.chars().take(max_chars).collect();
+    // Some scripts have no spaces.
+    match start.rfind(' ').filter(|at| *at > start.len() / 2) {
+        Some(at) => start.truncate(at),
+        None => {
+            start.pop();
+        }
+    }
+    start + "…"
+}
+
 /// Keeps the formatting that changes the meaning: 10³ is not 103, and a struck price is void.
 #[derive(Default)]
 struct Words {
@@ -81,6 +98,17 @@ impl TokenSink for Sink {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn an_excerpt_ends_after_a_word() {
+        for (html, text) in [
+            ("<p>Soft.</p><p>Warm</p>", "Soft. Warm"),
+            ("<p>Soft and warm</p>", "Soft and…"),
+            ("柔らかくて暖かい毛布です", "柔らかくて暖かい毛…"),
+        ] {
+            assert_eq!(excerpt(html, 10), text);
+        }
+    }
 
     #[test]
     fn only_the_words_remain() {

@@ -11,6 +11,7 @@ mod contact;
 pub mod country;
 pub mod currency;
 mod formats;
+pub mod gtin;
 pub mod html;
 pub mod lookup;
 pub mod number;

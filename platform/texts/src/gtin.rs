@@ -1,13 +1,13 @@
 //! Validates GTINs: EAN, UPC and ISBN. Pure.
 
-use texts::code;
+use crate::code;
 
 /// Prefixes of numbers that only one shop or country knows: goods with a weight or price in the
 /// number, and coupons. Google refuses them.
 const RESTRICTED: [&str; 5] = ["2", "02", "04", "98", "99"];
 
 /// Returns the digits of a valid number, or `None`. People type books with hyphens.
-pub(super) fn parse(barcode: &str) -> Option<String> {
+pub fn parse(barcode: &str) -> Option<String> {
     let folded = code::fold(barcode);
     let digits: String = folded.chars().filter(|c| !matches!(c, '-' | ' ')).collect();
     let is_number =
