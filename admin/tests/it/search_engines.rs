@@ -48,6 +48,20 @@ async fn redirects_are_added_changed_deleted_and_imported() {
 }
 
 #[tokio::test]
+async fn the_theme_form_has_the_look_and_the_texts_of_the_home_page() {
+    let theme = json!({"image_ratio": "portrait", "color_scheme": "automatic", "seo_title": {"de": "Alt"}, "seo_description": {}});
+    let profile = json!({"languages": ["en", "de"]});
+    let shop = Shop::start(&[("GET shop/theme", 200, theme), ("GET shop", 200, profile)]).await;
+    let typed = [("color_scheme", "light"), ("seo_title/en", "Mugs"), ("seo_title/de", "")];
+    let saved = shop.submit("/settings/theme", "/do/shop/theme", &typed).await;
+    assert_eq!(saved.status, 303, "{saved}");
+    let sent = shop.got("PATCH shop/theme").unwrap();
+    assert_eq!(sent["image_ratio"], "portrait");
+    assert_eq!(sent["color_scheme"], "light");
+    assert_eq!(sent["seo_title"], json!({"en": "Mugs", "de": null}));
+}
+
+#[tokio::test]
 async fn the_product_form_has_the_texts_for_search_engines() {
     let product = json!({"id": "7", "title": "Lamp", "variants": {}, "seo_title": "Brass lamp", "seo_description": "Old"});
     let shop = Shop::start(&[("GET products/7", 200, product)]).await;

@@ -9,6 +9,7 @@ pub mod color;
 mod current_brand;
 mod feed_id;
 mod front_end;
+mod image_metadata;
 mod lookup;
 pub mod messages;
 mod product;
@@ -18,6 +19,7 @@ mod review;
 mod seller;
 mod shop;
 mod supply;
+mod theme;
 mod versioned;
 
 pub use admin::{
@@ -30,6 +32,7 @@ pub use client::{CatalogClient, ClientError};
 pub use current_brand::CurrentBrand;
 pub use feed_id::{feed_id, named_sku};
 pub use front_end::{FrontEndSettings, parse_origin};
+pub use image_metadata::{IMAGE_SIZES, ImageMetadata, Tone};
 pub use lookup::{AdminCategory, ListedVariant, Named, Names, Tags};
 pub use product::{
     CatalogChange, Category, CategoryFacet, Facets, Good, Goods, GoodsRequest, Image, ListItem,
@@ -50,6 +53,7 @@ pub use seller::{
 };
 pub use shop::{MenuLink, OwnPage, ShopProfile, SitemapPart, SitemapProduct, Texts, UNNAMED};
 pub use supply::{KindChange, Supply, UNLIMITED_BACKORDERS};
+pub use theme::{BrandingWithTheme, ColorScheme, ImageRatio, ThemeSettings};
 
 /// A drill begins the handles of its products like this.
 pub const TEST_HANDLE_PREFIX: &str = "chaos-drill-";
@@ -74,7 +78,7 @@ pub mod paths {
     pub const BUY_AGAIN: &str = "/v1/me/buy-again";
     /// Name, look and own pages of the shop.
     pub const SHOP: &str = "/v1/shop";
-    /// [`crate::Branding`]. It needs no PostgreSQL. Internal.
+    /// [`crate::BrandingWithTheme`]. It needs no PostgreSQL. Internal.
     pub const BRAND: &str = "/internal/v1/brand";
     /// [`crate::FrontEndSettings`]. It needs no PostgreSQL. Internal.
     pub const FRONT_END: &str = "/internal/v1/front-end";
@@ -95,6 +99,8 @@ pub mod paths {
     pub const GOOGLE_FEED: &str = "/internal/v1/google-feed";
     /// Images of products and reviews.
     pub const IMAGE: &str = "/images/{name}";
+    /// [`crate::ImageMetadata`] of an uploaded file. Internal.
+    pub const IMAGE_METADATA: &str = "/internal/v1/images/{name}";
     /// `POST {"skus": [...]}` -> [`crate::PriceQuotes`]. Internal.
     pub const PRICES: &str = "/v1/prices";
     /// `POST` [`crate::GoodsRequest`] -> [`crate::Goods`]: titles, links and images of a whole
@@ -136,6 +142,7 @@ pub mod paths {
         pub const SHOP: &str = "/admin/v1/shop";
         pub const BRAND_IMAGES: &str = "/admin/v1/shop/images";
         pub const BRAND_IMAGE: &str = "/admin/v1/shop/images/{kind}";
+        pub const THEME: &str = "/admin/v1/shop/theme";
         pub const FRONT_END_KEY: &str = "/admin/v1/shop/front-end-key";
         pub const SHOP_PICTURES: &str = "/admin/v1/shop/pictures";
         pub const PRODUCT_COPIES: &str = "/admin/v1/products/{id}/copies";

@@ -14,6 +14,7 @@ mod routes;
 mod seo;
 mod shop;
 mod supply;
+mod theme;
 mod variants;
 
 pub use batch::ProductOutcome;

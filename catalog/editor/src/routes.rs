@@ -45,7 +45,7 @@ use crate::{
     own_fields::{self, ListedProduct, parse_with_own_fields},
     redirects,
     seo::Seo,
-    shop, variants,
+    shop, theme, variants,
 };
 
 /// A product with 2,048 variants has 400 KB.
@@ -110,6 +110,7 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(front_end::replace_front_end_key))
         .routes(routes!(brand_images::show))
         .routes(routes!(brand_images::upload, brand_images::remove))
+        .routes(routes!(theme::show_theme, theme::change_theme))
         .routes(routes!(copies::copy))
         .routes(routes!(audit_log));
     document::<Seo>(routes.get_openapi_mut());

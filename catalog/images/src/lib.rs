@@ -6,6 +6,7 @@ mod color;
 mod copy;
 mod database;
 mod fill;
+mod metadata;
 mod names;
 mod routes;
 mod staff_routes;

@@ -6,11 +6,11 @@ use axum::{
     routing::get,
 };
 use catalog_api::paths;
-use catalog_products::response::{cacheable, not_found};
+use catalog_products::response::{cacheable, cacheable_json, not_found};
 use http::{HeaderMap, HeaderValue, header};
 use utoipa_axum::router::OpenApiRouter;
 
-use crate::store::ImageStore;
+use crate::{metadata, store::ImageStore};
 
 const DRAWINGS: &str = include_str!("../../assets/goods.svg");
 const DEMO_ICON: &str = include_str!("../../assets/demo-icon.svg");
@@ -19,9 +19,24 @@ const PALETTES: &str = include_str!("../../assets/palettes.css");
 /// Images change only with a new version of this program.
 const CACHEABLE: HeaderValue = HeaderValue::from_static("public, max-age=86400");
 
-/// The route that serves images.
+/// The routes that serve images and their metadata.
 pub fn routes() -> OpenApiRouter<ImageStore> {
-    OpenApiRouter::default().route(paths::IMAGE, get(serve))
+    OpenApiRouter::default().route(paths::IMAGE, get(serve)).route(paths::IMAGE_METADATA, get(describe))
+}
+
+/// A page does without the metadata, so a store that fails is no error of this catalog.
+async fn describe(
+    State(images): State<ImageStore>,
+    headers: HeaderMap,
+    Path(name): Path<String>,
+) -> Response {
+    let Ok(Some(file)) = images.get(&name).await else {
+        return not_found();
+    };
+    match tokio::task::spawn_blocking(move || metadata::read(&file)).await {
+        Ok(Ok(metadata)) => cacheable_json(&headers, &metadata, "images"),
+        _ => not_found(),
+    }
 }
 
 /// `/images/<drawing>-<palette>.svg`, or the name of an uploaded image.

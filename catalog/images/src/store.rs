@@ -7,7 +7,7 @@ use std::{io::Cursor, path::Path, sync::Arc, time::Duration};
 
 use anyhow::Context;
 use bytes::Bytes;
-use catalog_api::messages;
+use catalog_api::{IMAGE_SIZES, messages};
 use catalog_products::response::database_error;
 use http_body_util::{BodyExt, Full};
 use image::{
@@ -43,10 +43,6 @@ use crate::{
 
 /// Photos of a phone have up to 12 MB.
 pub const MAX_UPLOAD_BYTES: usize = 15 * 1024 * 1024;
-
-/// Longest side of the stored sizes, in pixels: for lists, pages, and the enlarged view. The SQL
-/// function `delete_image` has them too.
-const SIZES: [u32; 3] = [320, 800, 1600];
 
 /// A small file can contain a huge image, which would need gigabytes of memory.
 const MAX_SIDE: u32 = 12_000;
@@ -211,14 +207,14 @@ impl ImageStore {
         let scaled = scaled
             .map_err(|error| Problem::new(ProblemType::InvalidRequest).detail(reason(&error)))?;
         let mut files = Vec::new();
-        for (size, bytes) in SIZES.iter().zip(scaled) {
+        for (size, bytes) in IMAGE_SIZES.iter().zip(scaled) {
             files.push(ImageFile {
                 name: format!("{name}-{size}.jpg"),
                 content: bytes.into(),
             });
         }
         self.save(files, origin).await?;
-        Ok(format!("/images/{name}-{}.jpg", SIZES[SIZES.len() - 1]))
+        Ok(format!("/images/{name}-{}.jpg", IMAGE_SIZES[IMAGE_SIZES.len() - 1]))
     }
 
     async fn save(&self, files: Vec<ImageFile>, origin: Origin) -> Result<(), ProblemResponse> {
@@ -246,7 +242,7 @@ impl ImageStore {
     /// Deletes an image that [`Self::add`] returned. Call it outside of a transaction, because it
     /// needs a connection of its own.
     pub async fn delete(&self, src: &str) -> object_store::Result<()> {
-        let largest = SIZES[SIZES.len() - 1];
+        let largest = IMAGE_SIZES[IMAGE_SIZES.len() - 1];
         let Some(name) = src
             .strip_prefix("/images/")
             .and_then(|name| name.strip_suffix(&format!("-{largest}.jpg")))
@@ -261,7 +257,7 @@ impl ImageStore {
             })?;
             cache.finish_downloads().await;
         }
-        for size in SIZES {
+        for size in IMAGE_SIZES {
             let path = ObjectPath::from(format!("{name}-{size}.jpg"));
             match self.store.delete(&path).await {
                 Ok(()) | Err(object_store::Error::NotFound { .. }) => {}
@@ -360,7 +356,7 @@ fn scale(upload: &[u8]) -> image::ImageResult<Vec<Vec<u8>>> {
         JpegEncoder::new_with_quality(&mut bytes, QUALITY).encode_image(&on_white(&scaled))?;
         Ok(bytes)
     };
-    SIZES.iter().map(|size| encode(*size)).collect()
+    IMAGE_SIZES.iter().map(|size| encode(*size)).collect()
 }
 
 /// JPEG has no transparency.

@@ -36,6 +36,9 @@ pub const SHOP: &str = "shop";
 /// The name of the shop's icon and banner in the table `search_setting`.
 pub const BRAND_IMAGES: &str = "brand-images";
 
+/// The name of the theme's settings in the table `search_setting`.
+pub const THEME: &str = "theme";
+
 /// The name of the origins and the server key of front ends in the table `search_setting`.
 pub const FRONT_END: &str = "front-end";
 

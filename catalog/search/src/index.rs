@@ -217,6 +217,7 @@ impl Indexer {
                 || before.state.price_rules != snapshot.state.price_rules
                 || before.state.business != snapshot.state.business
                 || before.state.sellers != snapshot.state.sellers
+                || before.state.theme != snapshot.state.theme
         }) {
             // The languages, currencies, sellers and reductions of products can change too.
             self.feed
@@ -363,6 +364,7 @@ impl Indexer {
                     settings.price_rules,
                 );
                 let new_sellers = writer.set_sellers(sellers);
+                let new_theme = writer.set_theme(settings.theme);
                 let on_sale: HashSet<Uuid> = changes
                     .on_sale
                     .iter()
@@ -391,6 +393,7 @@ impl Indexer {
                 let is_due = new_settings
                     || new_prices
                     || new_sellers
+                    || new_theme
                     || commits::is_due(writer.pending, committed_at.elapsed(), since_change);
                 if is_due {
                     writer.commit(Some(next))?;
@@ -487,6 +490,8 @@ impl Indexer {
             Ok(writer.set(synonyms, shop, images, front_end, price_rules))
         })
         .await?;
+        let theme = settings.theme.clone();
+        self.with(writer, |writer| Ok(writer.set_theme(theme))).await?;
         let mut next = load::after_number(&self.pool, &settings, number, CHANGES).await?;
         while let (products, Some(last)) = next {
             number = last;

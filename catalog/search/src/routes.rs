@@ -10,7 +10,7 @@ use axum::{
     routing::{get, post},
 };
 use catalog_api::{
-    Branding, CatalogChange, Category, Goods, GoodsRequest, MAX_PRICE_SKUS, PriceQuotes,
+    Branding, BrandingWithTheme, CatalogChange, Category, Goods, GoodsRequest, MAX_PRICE_SKUS, PriceQuotes,
     PricesRequest, ProductDetails, ProductNames, ProductPage, ShopProfile, messages, paths,
 };
 use catalog_products::{
@@ -196,14 +196,16 @@ async fn brand(
     State(catalog): State<Catalog>,
     headers: HeaderMap,
 ) -> Result<Response, ProblemResponse> {
-    let mut brand = catalog
+    let (mut brand, theme) = catalog
         .read(|snapshot, _| {
-            Branding::new(&snapshot.state.shop, snapshot.state.brand_images.clone())
+            let state = &snapshot.state;
+(Branding::new(&state.shop, state.brand_images.clone()), state.theme.clone())
         })
         .await?;
     if let Some(name) = catalog.first_name.filter(|_| brand.name.is_empty()) {
         name.trim().clone_into(&mut brand.name);
     }
+    let brand = BrandingWithTheme::new(brand, theme);
     Ok(cacheable_json(&headers, &brand, SHOP))
 }
 

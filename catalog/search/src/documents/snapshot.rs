@@ -8,7 +8,7 @@ use std::{
 };
 
 use catalog_api::{
-    BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, named_sku,
+    BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, ThemeSettings, named_sku,
 };
 use catalog_products::{extras::Extras, hash::key, seller::Sellers};
 use orders_api::{PriceRules, PublicBusiness};
@@ -140,6 +140,8 @@ pub struct CommitState {
     pub(crate) business: PublicBusiness,
     #[serde(default)]
     pub sellers: Arc<Sellers>,
+    #[serde(default)]
+    pub(crate) theme: ThemeSettings,
     #[serde(default)]
     pub(crate) option_order: OptionOrder,
     #[serde(default)]

@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, HashMap};
 
 use catalog_api::{
-    Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile, Synonyms,
+    Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile, Synonyms, ThemeSettings,
 };
 use catalog_products::{
     extras,
     extras::Extras,
     record::{ProductRecord, category_path, slug},
     redirects, rules,
-    store::{BOOSTS, BRAND_IMAGES, FRONT_END, PRICE_RULES, SHOP},
+    store::{BOOSTS, BRAND_IMAGES, FRONT_END, PRICE_RULES, SHOP, THEME},
 };
 use orders_api::PriceRulesWithBusiness;
 use sqlx::{Row, postgres::PgRow, types::Json};
@@ -70,6 +70,7 @@ pub(super) struct Settings {
     pub(super) brand_images: BrandImages,
     pub(super) front_end: FrontEndSettings,
     pub(super) price_rules: PriceRulesWithBusiness,
+    pub(super) theme: ThemeSettings,
     boosts: Boosts,
 }
 
@@ -88,6 +89,8 @@ pub(super) async fn settings(pool: &Pool) -> Result<Settings, sqlx::Error> {
             settings.brand_images = row.try_get::<Json<_>, _>("content")?.0;
         } else if name == FRONT_END {
             settings.front_end = row.try_get::<Json<_>, _>("content")?.0;
+        } else if name == THEME {
+            settings.theme = row.try_get::<Json<_>, _>("content")?.0;
         } else if name == PRICE_RULES {
             settings.price_rules = row.try_get::<Json<_>, _>("content")?.0;
         } else if let Some(language) = name.strip_prefix("synonyms:") {

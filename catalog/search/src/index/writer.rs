@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc};
 
-use catalog_api::{BrandImages, FrontEndSettings, Redirect, ShopProfile};
+use catalog_api::{BrandImages, FrontEndSettings, Redirect, ShopProfile, ThemeSettings};
 use catalog_products::{hash::key, seller::Sellers};
 use orders_api::PriceRulesWithBusiness;
 use storefront_types::ProductId;
@@ -185,6 +185,13 @@ impl Writer {
     pub(super) fn set_sellers(&mut self, sellers: Arc<Sellers>) -> bool {
         let changed = self.state.sellers != sellers;
         self.state.sellers = sellers;
+        changed
+    }
+
+    /// Returns whether the settings changed.
+    pub(super) fn set_theme(&mut self, theme: ThemeSettings) -> bool {
+        let changed = self.state.theme != theme;
+        self.state.theme = theme;
         changed
     }
 

@@ -1,0 +1,13 @@
+theme = Design
+field-image_ratio = Bildformat
+theme-ratio-help = Der Rahmen der Produktbilder. Wählen Sie das Format der meisten Ihrer Fotos. Bilder werden nie beschnitten.
+theme-square = Quadrat (1:1)
+theme-portrait = Hochformat (3:4)
+theme-landscape = Querformat (4:3)
+field-color_scheme = Farbschema
+theme-scheme-help = „Automatisch“ folgt dem Gerät der Kundschaft. Ein hochgeladenes Logo bleibt in beiden Schemata sichtbar.
+theme-automatic = Automatisch
+theme-light = Hell
+theme-dark = Dunkel
+theme-home-seo = Eintrag der Startseite in Suchmaschinen
+theme-home-seo-help = Ohne diese Angaben bekommen Suchmaschinen den Namen des Shops, die Überschrift und den Text darunter. Sie zeigen etwa 60 und 160 Zeichen.

@@ -1,0 +1,13 @@
+theme = Theme
+field-image_ratio = Image ratio
+theme-ratio-help = The frame of product images. Choose the shape that most of your photos have. Images are never cropped.
+theme-square = Square (1:1)
+theme-portrait = Portrait (3:4)
+theme-landscape = Landscape (4:3)
+field-color_scheme = Color scheme
+theme-scheme-help = Automatic follows the shopper’s device. An uploaded logo stays visible in both schemes.
+theme-automatic = Automatic
+theme-light = Light
+theme-dark = Dark
+theme-home-seo = Search engine listing of the home page
+theme-home-seo-help = Without these, search engines get the shop’s name, its headline and the text below it. They show about 60 and 160 characters.
