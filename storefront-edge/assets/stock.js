@@ -12,6 +12,7 @@
   const time = (at) => new Date(at).toLocaleString(document.documentElement.lang, { dateStyle: "medium", timeStyle: "short" });
   const text = (stock) => {
     if (!stock) return words.unknown;
+    if (stock.available > Number(words.most)) return words.plenty;
     return stock.available === 0 ? words.out : words.left.replace("#", stock.available);
   };
   const show = (event) => {

@@ -438,7 +438,12 @@ pub(crate) const ALL: &[Page] = &[
         Some("shop"),
         &[("images", "shop/images")],
     ),
-    page("/settings/theme", "theme.html", Some("shop/theme"), &[("profile", "shop")]),
+    page(
+        "/settings/theme",
+        "theme.html",
+        Some("shop/theme"),
+        &[("profile", "shop")],
+    ),
     page("/settings/front-end", "front_end.html", Some("shop"), &[]),
     page("/settings/business", "business.html", Some("business"), &[]),
     page(

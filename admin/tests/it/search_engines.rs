@@ -52,8 +52,14 @@ async fn the_theme_form_has_the_look_and_the_texts_of_the_home_page() {
     let theme = json!({"image_ratio": "portrait", "color_scheme": "automatic", "seo_title": {"de": "Alt"}, "seo_description": {}});
     let profile = json!({"languages": ["en", "de"]});
     let shop = Shop::start(&[("GET shop/theme", 200, theme), ("GET shop", 200, profile)]).await;
-    let typed = [("color_scheme", "light"), ("seo_title/en", "Mugs"), ("seo_title/de", "")];
-    let saved = shop.submit("/settings/theme", "/do/shop/theme", &typed).await;
+    let typed = [
+        ("color_scheme", "light"),
+        ("seo_title/en", "Mugs"),
+        ("seo_title/de", ""),
+    ];
+    let saved = shop
+        .submit("/settings/theme", "/do/shop/theme", &typed)
+        .await;
     assert_eq!(saved.status, 303, "{saved}");
     let sent = shop.got("PATCH shop/theme").unwrap();
     assert_eq!(sent["image_ratio"], "portrait");

@@ -21,7 +21,9 @@ const CACHEABLE: HeaderValue = HeaderValue::from_static("public, max-age=86400")
 
 /// The routes that serve images and their metadata.
 pub fn routes() -> OpenApiRouter<ImageStore> {
-    OpenApiRouter::default().route(paths::IMAGE, get(serve)).route(paths::IMAGE_METADATA, get(describe))
+    OpenApiRouter::default()
+        .route(paths::IMAGE, get(serve))
+        .route(paths::IMAGE_METADATA, get(describe))
 }
 
 /// A page does without the metadata, so a store that fails is no error of this catalog.

@@ -214,7 +214,10 @@ impl ImageStore {
             });
         }
         self.save(files, origin).await?;
-        Ok(format!("/images/{name}-{}.jpg", IMAGE_SIZES[IMAGE_SIZES.len() - 1]))
+        Ok(format!(
+            "/images/{name}-{}.jpg",
+            IMAGE_SIZES[IMAGE_SIZES.len() - 1]
+        ))
     }
 
     async fn save(&self, files: Vec<ImageFile>, origin: Origin) -> Result<(), ProblemResponse> {

@@ -491,7 +491,8 @@ impl Indexer {
         })
         .await?;
         let theme = settings.theme.clone();
-        self.with(writer, |writer| Ok(writer.set_theme(theme))).await?;
+        self.with(writer, |writer| Ok(writer.set_theme(theme)))
+            .await?;
         let mut next = load::after_number(&self.pool, &settings, number, CHANGES).await?;
         while let (products, Some(last)) = next {
             number = last;

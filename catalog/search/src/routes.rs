@@ -10,8 +10,9 @@ use axum::{
     routing::{get, post},
 };
 use catalog_api::{
-    Branding, BrandingWithTheme, CatalogChange, Category, Goods, GoodsRequest, MAX_PRICE_SKUS, PriceQuotes,
-    PricesRequest, ProductDetails, ProductNames, ProductPage, ShopProfile, messages, paths,
+    Branding, BrandingWithTheme, CatalogChange, Category, Goods, GoodsRequest, MAX_PRICE_SKUS,
+    PriceQuotes, PricesRequest, ProductDetails, ProductNames, ProductPage, ShopProfile, messages,
+    paths,
 };
 use catalog_products::{
     option_translations,
@@ -199,7 +200,10 @@ async fn brand(
     let (mut brand, theme) = catalog
         .read(|snapshot, _| {
             let state = &snapshot.state;
-(Branding::new(&state.shop, state.brand_images.clone()), state.theme.clone())
+            (
+                Branding::new(&state.shop, state.brand_images.clone()),
+                state.theme.clone(),
+            )
         })
         .await?;
     if let Some(name) = catalog.first_name.filter(|_| brand.name.is_empty()) {

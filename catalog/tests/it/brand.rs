@@ -69,10 +69,23 @@ async fn uploaded_images_become_the_brand_and_a_logo_stays_transparent() {
     assert_eq!(icon.dimensions(), (512, 512));
     assert_eq!(icon[(0, 0)][3], 0);
 
-    let metadata = async |src: &Value| server.read(&format!("/internal/v1{}", src.as_str().unwrap())).await;
-    assert_eq!(metadata(&brand["logo"]).await, json!({"width": 352, "height": 176}));
-    assert_eq!(metadata(&brand["images"]["banner"]).await, json!({"width": 400, "height": 200}));
-    server.get("/internal/v1/images/none-1600.jpg").await.expect(404);
+    let metadata = async |src: &Value| {
+        server
+            .read(&format!("/internal/v1{}", src.as_str().unwrap()))
+            .await
+    };
+    assert_eq!(
+        metadata(&brand["logo"]).await,
+        json!({"width": 352, "height": 176})
+    );
+    assert_eq!(
+        metadata(&brand["images"]["banner"]).await,
+        json!({"width": 400, "height": 200})
+    );
+    server
+        .get("/internal/v1/images/none-1600.jpg")
+        .await
+        .expect(404);
 
     let theme = |version: i64, fields: Value| staff.patch("shop/theme", fields).if_match(version);
     let wrong = json!({"image_ratio": "round", "font": "x", "seo_title": {"en": "a".repeat(501), "english": "a"}});
@@ -80,12 +93,17 @@ async fn uploaded_images_become_the_brand_and_a_logo_stays_transparent() {
     for name in ["image_ratio", "font", "seo_title.en", "seo_title.english"] {
         refused.has(&format!("\"{name}\""));
     }
-    theme(0, json!({"image_ratio": "portrait"})).await.expect(200);
+    theme(0, json!({"image_ratio": "portrait"}))
+        .await
+        .expect(200);
     theme(0, json!({"image_ratio": "square"})).await.expect(412);
     let texts = json!({"seo_title": {"en": " Fresh\nbeans ", "de": ""}});
     theme(1, texts).await.expect(200);
     let expected = json!({"image_ratio": "portrait", "color_scheme": "automatic", "seo_title": {"en": "Fresh beans"}, "seo_description": {}});
-    until("the theme", async || server.read(BRAND).await["theme"] == expected).await;
+    until("the theme", async || {
+        server.read(BRAND).await["theme"] == expected
+    })
+    .await;
 
     // Released versions refuse a profile with unknown fields.
     let profile = server.read("/v1/shop").await;

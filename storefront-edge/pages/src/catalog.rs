@@ -8,6 +8,7 @@ pub(crate) mod data_headers;
 mod delivery_page;
 pub(crate) mod fragments;
 pub(crate) mod goods;
+mod image_lookup;
 pub(crate) mod page_cache;
 mod render;
 mod sections;

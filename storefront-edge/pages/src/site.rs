@@ -10,7 +10,7 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_api::{BrandImages, Branding, ShopProfile, Texts, color, paths};
+use catalog_api::{BrandImages, BrandingWithTheme, ShopProfile, Texts, ThemeSettings, paths};
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header, uri::PathAndQuery};
 use minijinja::{Error, Value, context, value::Serde};
 use orders_api::{PriceRules, PriceRulesWithBusiness, PublicBusiness};
@@ -23,7 +23,7 @@ use crate::{
     Shop,
     categories::LastCategories,
     policy::Policy,
-    theme::{assets, compressed::Compressed, loader::Theme, texts::Phrases},
+    theme::{assets, compressed::Compressed, loader::Theme, style, texts::Phrases},
     view::{self, Language, split},
 };
 
@@ -34,6 +34,7 @@ pub(crate) struct Brand {
     source: Bytes,
     pub(crate) profile: ShopProfile,
     pub(crate) images: BrandImages,
+    settings: ThemeSettings,
     price_rules: PriceRules,
     pub(crate) business: PublicBusiness,
     script_origins: Vec<String>,
@@ -82,11 +83,10 @@ impl Site {
 
     pub fn new(theme: Theme, url: Option<&str>, first_name: Option<&str>) -> Self {
         let profile = ShopProfile::default().or_named(first_name);
-        let images = BrandImages::default();
         let brand = Brand::new(
             &theme,
             profile,
-            images,
+            BrandingWithTheme::default(),
             PriceRulesWithBusiness::default(),
             Vec::new(),
             Bytes::new(),
@@ -130,7 +130,7 @@ impl Site {
     fn put(
         &self,
         source: Bytes,
-        images: BrandImages,
+        look: BrandingWithTheme,
         mut of_orders: PriceRulesWithBusiness,
         script_origins: Vec<String>,
     ) {
@@ -138,7 +138,8 @@ impl Site {
         of_orders.rules.sales.clear();
         let brand = self.brand();
         if brand.source == source
-            && brand.images == images
+            && brand.images == look.branding.images
+            && brand.settings == look.theme
             && brand.price_rules == of_orders.rules
             && brand.business == of_orders.business
             && brand.script_origins == script_origins
@@ -154,7 +155,7 @@ impl Site {
                 let brand = Arc::new(Brand::new(
                     &self.theme,
                     profile,
-                    images,
+                    look,
                     of_orders,
                     script_origins,
                     source,
@@ -265,6 +266,9 @@ impl Site {
             .filter_map(|(slug, names)| Some((slug, names.get(visit.language.as_str())?.as_str())))
             .collect();
         let shop = context! {
+            color_scheme => Serde(brand.settings.color_scheme), image_ratio => Serde(brand.settings.image_ratio),
+            seo_title => brand.settings.seo_title.get(visit.language.as_str()).cloned(),
+            seo_description => brand.settings.seo_description.get(visit.language.as_str()).cloned(),
             name => &profile.name, logo => &profile.logo, headline => own(&profile.headline), description => own(&profile.description),
             menu => Serde(menu), pages => Serde(pages), url => &self.url,
             prices => Serde(&brand.price_rules), has_withdrawal => brand.price_rules.has_withdrawal(),
@@ -290,17 +294,12 @@ impl Brand {
     fn new(
         theme: &Theme,
         profile: ShopProfile,
-        images: BrandImages,
+        look: BrandingWithTheme,
         of_orders: PriceRulesWithBusiness,
         script_origins: Vec<String>,
         source: Bytes,
     ) -> Self {
-        let style = theme.style.clone()
-            + &profile
-                .color
-                .as_deref()
-                .map(color::rules)
-                .unwrap_or_default();
+        let style = style::apply(&theme.style, profile.color.as_deref(), &look.theme);
         let style_path = format!(
             "/assets/shop-{}.css",
             &blake3::hash(style.as_bytes()).to_hex()[..12]
@@ -308,7 +307,8 @@ impl Brand {
         Self {
             source,
             profile,
-            images,
+            images: look.branding.images,
+            settings: look.theme,
             price_rules: of_orders.rules,
             business: of_orders.business,
             policy: Policy::new(&script_origins),
@@ -339,10 +339,10 @@ pub async fn follow(shop: Shop, job: Job) {
                 // A catalog of an older version has only the profile.
                 let front_end = front_end.and_then(|json| serde_json::from_slice(&json).ok());
                 let script_origins = shop.front_ends.update(front_end).script_origins;
-                let brand = brand.and_then(|brand| serde_json::from_slice::<Branding>(&brand).ok());
-                let images = brand.unwrap_or_default().images;
+                let brand = brand.and_then(|brand| serde_json::from_slice(&brand).ok());
+                let look: BrandingWithTheme = brand.unwrap_or_default();
                 let rules = rules.and_then(|rules| serde_json::from_slice(&rules).ok());
-                site.put(profile, images, rules.unwrap_or_default(), script_origins);
+                site.put(profile, look, rules.unwrap_or_default(), script_origins);
                 job.succeeded();
                 job.pause_until(REFRESH, site.outdated.notified()).await;
             }

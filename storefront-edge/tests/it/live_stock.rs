@@ -40,6 +40,9 @@ async fn a_stock_change_reaches_pages_without_a_request_to_the_catalog() {
         shop.catalog.asked.load(std::sync::atomic::Ordering::SeqCst),
         asked
     );
+    inventory.receive("LAMP-L", 8).await;
+    let plenty = shop.until_shown("/products/lamp", "In stock</b>").await;
+    assert!(!plenty.text.contains("11 left"), "{plenty}");
     // The edge forwards fields that this version does not know.
     shop.page("/v1/products/lamp").await.has("\"novel\":1");
     // The time of the stock advances without any change.

@@ -47,6 +47,7 @@ mod smuggling;
 mod stock_streams;
 mod sub_orders;
 mod texts;
+mod theme_settings;
 mod too_large;
 mod tracking;
 mod unsaved;

@@ -67,7 +67,7 @@ async fn a_new_shop_shows_its_own_brand_and_nothing_of_the_demo() {
         shop.until_shown("/", part).await.text
     };
     *shop.catalog.profile.lock().unwrap() = json!({});
-    let mut all = home_with(1, json!({}), "Welcome · Bean There").await;
+    let mut all = home_with(1, json!({}), "<title>Bean There</title>").await;
     let page = all.clone();
     for asset in page.split('"').filter(|part| part.starts_with("/assets/")) {
         all += &shop.page(asset).await.text;

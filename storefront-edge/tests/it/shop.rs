@@ -38,6 +38,7 @@ pub(crate) struct Catalog {
     pub(crate) title: Arc<Mutex<String>>,
     pub(crate) profile: Arc<Mutex<Value>>,
     pub(crate) brand_images: Arc<Mutex<Value>>,
+    pub(crate) theme: Arc<Mutex<Value>>,
     pub(crate) front_end: Arc<Mutex<Value>>,
     /// Targets by their paths.
     pub(crate) redirects: Arc<Mutex<HashMap<&'static str, &'static str>>>,
@@ -51,7 +52,7 @@ impl Catalog {
         let supply = *self.supply.lock().unwrap();
         let variant = |sku: &str, title: &str| json!({"sku": sku, "title": title, "options": [], "price": {"amount": 4200, "currency": "USD"}, "stock": null, "supply": supply, "novel": 1});
         json!({
-            "id": PRODUCT_ID, "handle": "lamp", "title": *self.title.lock().unwrap(), "description": "<p>It shines.</p>",
+            "id": PRODUCT_ID, "handle": "lamp", "title": *self.title.lock().unwrap(), "description": "<p>It shines.</p><p>Dust it.</p>", "gtins": {"LAMP-S": "4006381333931"},
             "vendor": null, "category": "Home > Lamps", "tags": [], "options": [], "images": [],
             "variants": [variant("LAMP-S", "small"), variant("LAMP-L", "large")],
         })
@@ -87,11 +88,19 @@ async fn product(State(catalog): State<Catalog>, Path(name): Path<String>) -> Re
     (headers, Json(catalog.product())).into_response()
 }
 
-async fn products() -> Response {
+async fn products(Query(query): Query<HashMap<String, String>>) -> Response {
     let price = json!({"amount": 4200, "currency": "USD"});
     let lamp = json!({"id": PRODUCT_ID, "handle": "lamp", "title": "Lamp", "category": "Home > Lamps", "price": price, "image": null, "available": 9});
     let facets = json!({"total": 1, "categories": [{"slug": "home", "name": "Home", "count": 1}], "price": {"min": price, "max": price}});
-    let page = json!({"items": [lamp], "next_cursor": "next", "facets": facets});
+    let page = match query
+        .get("category")
+        .is_none_or(|slug| slug.starts_with("home"))
+    {
+        true => json!({"items": [lamp], "next_cursor": "next", "facets": facets}),
+        false => {
+            json!({"items": [], "next_cursor": null, "facets": {"total": 0, "categories": [], "price": null}})
+        }
+    };
     ([(header::CACHE_CONTROL, "public, s-maxage=60")], Json(page)).into_response()
 }
 
@@ -104,7 +113,16 @@ async fn own_review() -> impl IntoResponse {
 
 /// The shop's profile, which tests can change.
 async fn brand(State(catalog): State<Catalog>) -> Json<serde_json::Value> {
-    Json(json!({"images": *catalog.brand_images.lock().unwrap()}))
+    let theme = catalog.theme.lock().unwrap().clone();
+    Json(json!({"images": *catalog.brand_images.lock().unwrap(), "theme": theme}))
+}
+
+async fn image_metadata(Path(name): Path<String>) -> Response {
+    match name.as_str() {
+        "tall-1600.jpg" => Json(json!({"width": 533, "height": 1600})).into_response(),
+        "logo.png" => Json(json!({"width": 704, "height": 176, "tone": "black"})).into_response(),
+        _ => StatusCode::NOT_FOUND.into_response(),
+    }
 }
 
 async fn front_end(State(catalog): State<Catalog>) -> Json<Value> {
@@ -191,6 +209,7 @@ impl Shop {
             title: Arc::new(Mutex::new("Lamp".to_owned())),
             profile: Arc::new(Mutex::new(json!({"name": "Common Goods"}))),
             brand_images: Arc::new(Mutex::new(json!({}))),
+            theme: Arc::new(Mutex::new(json!({}))),
             front_end: Arc::new(Mutex::new(json!({}))),
             redirects: Arc::default(),
             supply: Arc::new(Mutex::new("counted")),
@@ -203,6 +222,7 @@ impl Shop {
             .route("/v1/shop", get(profile))
             .route("/internal/v1/brand", get(brand))
             .route(catalog_api::paths::FRONT_END, get(front_end))
+            .route(catalog_api::paths::IMAGE_METADATA, get(image_metadata))
             .route("/internal/v1/redirect", get(redirect))
             .route("/v1/changes", get(changes))
             .route("/v1/categories", get(categories))

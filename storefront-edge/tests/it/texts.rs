@@ -4,6 +4,9 @@ use std::{collections::BTreeSet, fs, path::Path};
 
 use orders_api::OrderStatus;
 
+/// Released templates use these texts, and merchants' themes have copies of those.
+const FOR_OLDER_THEMES: &[&str] = &["home-headline"];
+
 /// Name and content of the files in a folder of this crate.
 fn files(folder: &str) -> Vec<(String, String)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(folder);
@@ -119,6 +122,11 @@ fn every_text_is_defined_and_used() {
         code.iter()
             .any(|(_, text)| text.contains(&format!("\"{key}\"")))
     };
+    used.extend(
+        FOR_OLDER_THEMES
+            .iter()
+            .map(|key| ((*key).to_owned(), false)),
+    );
     for key in &defined {
         let is_called = used
             .iter()

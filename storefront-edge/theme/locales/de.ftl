@@ -52,6 +52,7 @@ see-all = Alle { $count } ansehen
 see-more = Mehr ansehen
 
 # Listen
+list-description = { $title } bei { $shop }: { $products }
 you-are-here = Sie sind hier
 all = Alle
 quoted = „{ $text }“

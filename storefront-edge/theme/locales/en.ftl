@@ -54,6 +54,7 @@ see-all = View all { $count }
 see-more = View more
 
 # Lists
+list-description = { $title } at { $shop }: { $products }
 you-are-here = You are here
 all = All
 quoted = “{ $text }”

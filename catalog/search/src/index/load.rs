@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 
 use catalog_api::{
-    Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile, Synonyms, ThemeSettings,
+    Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile, Synonyms,
+    ThemeSettings,
 };
 use catalog_products::{
     extras,

@@ -25,6 +25,7 @@ use time::OffsetDateTime;
 use super::{
     data_headers::set_data_headers,
     fragments::{Fragment, Fragments},
+    image_lookup,
     page_cache::{Page, PageCache, Rendered},
     render::{self, Aisle, Content, Extras, RenderError},
     shipping_promise,
@@ -93,6 +94,9 @@ pub(crate) async fn page(
             if let Some(address) = moved_category(&shop, &asked, &answer) {
                 return html::moved(&address);
             }
+            if is_unknown_category(&shop, &context, &asked, &answer).await {
+                return html::not_found(&shop);
+            }
             if let View::Product(_) = asked.view {
                 shipping_promise::fetch(&mut fragments, &shop, &context, &answer);
             }
@@ -101,7 +105,16 @@ pub(crate) async fn page(
                 Arc::make_mut(&mut extras).product = product;
             }
             let is_complete = extras.missing == 0;
-            let made = shop.pages.create(&asked, &answer, extras, Instant::now());
+            let create = || {
+                shop.pages
+                    .create(&asked, &answer, Arc::clone(&extras), Instant::now())
+            };
+            let mut made = create();
+            if let Ok(page) = &made
+                && image_lookup::learn(&shop, &asked.key, page).await
+            {
+                made = create();
+            }
             if !is_complete {
                 fragments.complete_later(asked.key);
             }
@@ -141,13 +154,34 @@ fn moved_category(shop: &Shop, asked: &PageRequest, answer: &Answer) -> Option<S
     };
     let (_, slug) = given.iter().find(|(name, _)| name == "category")?;
     let current = shop.pages.site.brand().profile.moved_category(slug)?;
-    let page: serde_json::Value = serde_json::from_slice(&answer.body).ok()?;
     let pairs = given.iter().map(|(name, value)| match name.as_str() {
         "category" => (name.as_str(), current.as_str()),
         name => (name, value.as_str()),
     });
-    let is_empty = page["items"].as_array().is_some_and(Vec::is_empty);
-    is_empty.then(|| format!("/products?{}", view::query(pairs)))
+    is_empty_list(answer).then(|| format!("/products?{}", view::query(pairs)))
+}
+
+fn is_empty_list(answer: &Answer) -> bool {
+    serde_json::from_slice::<serde_json::Value>(&answer.body)
+        .is_ok_and(|page| page["items"].as_array().is_some_and(Vec::is_empty))
+}
+
+/// Only the catalog's own list counts, because search engines forget a URL after a `404`.
+async fn is_unknown_category(
+    shop: &Shop,
+    context: &CallContext,
+    asked: &PageRequest,
+    answer: &Answer,
+) -> bool {
+    let View::List(given) = &asked.view else {
+        return false;
+    };
+    let category = given.iter().find(|(name, _)| name == "category");
+    let Some((_, slug)) = category.filter(|_| is_empty_list(answer)) else {
+        return false;
+    };
+    let all = get::<Vec<Category>>(shop, context, paths::CATEGORIES).await;
+    matches!(all, Ok(Some(all)) if all.iter().all(|known| known.slug != *slug))
 }
 
 /// The current URL of a product whose handle has changed.

@@ -144,6 +144,10 @@ impl PageCache {
         self.store.insert(key.to_owned(), Arc::new(page));
     }
 
+    pub(super) fn remove(&self, key: &str) {
+        self.store.remove(key);
+    }
+
     /// Renders a page again with fragments that were late.
     pub(super) fn complete(&self, key: &str, extras: Extras, now: Instant) {
         let Some(page) = self.store.get(key) else {

@@ -110,15 +110,16 @@ pub(super) fn render(
                 view::encode(&product.handle)
             );
             let addresses = (site.url.as_str(), address.as_str());
+            let details: PageDetails = serde_json::from_slice(source)?;
             (content, skus) = product_page(
                 &product,
+                &details,
                 wanted,
                 &categories,
                 stock.is_current(now),
                 addresses,
             )?;
             handles = product.handles;
-            let details: PageDetails = serde_json::from_slice(source)?;
             let extras = context! {
                 seo_title => details.seo_title, seo_description => details.seo_description, delivery_varies => extras.delivery_varies,
                 related => Serde(&extras.related), reviews => Serde(&extras.reviews), delivery => Serde(&extras.delivery)
@@ -204,6 +205,7 @@ pub(super) fn render(
 /// Also returns the SKUs whose stock the page shows.
 fn product_page(
     product: &Product,
+    details: &PageDetails,
     wanted: &Selection,
     categories: &Categories,
     is_current: bool,
@@ -240,7 +242,7 @@ fn product_page(
         lowest => Serde(lowest),
         has_one_price => choice.offers.iter().all(|offer| offer.variant.price == lowest),
         is_current,
-        structured => Serde(structured::data(product, (&choice.offers, &choice.images), &crumbs, addresses)),
+        structured => Serde(structured::data(product, details, (&choice.offers, &choice.images), &crumbs, addresses)),
     };
     Ok((content, skus))
 }

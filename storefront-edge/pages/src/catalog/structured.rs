@@ -2,9 +2,9 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-use catalog_api::{Category, Image, Product};
-use minijinja_contrib::filters::striptags;
+use catalog_api::{Category, Image, PageDetails, Product};
 use serde_json::{Value, json};
+use texts::html::plain;
 
 use super::choice::Offer;
 use crate::view::encode;
@@ -12,6 +12,7 @@ use crate::view::encode;
 /// `url` is the shop's address, and `address` the page's own.
 pub(super) fn data(
     product: &Product,
+    details: &PageDetails,
     (offers, images): (&[Offer], &[Image]),
     crumbs: &[&Category],
     (url, address): (&str, &str),
@@ -29,6 +30,9 @@ pub(super) fn data(
             "@type": "Offer", "sku": variant.sku, "price": price.split(' ').next(), "priceCurrency": variant.price.currency(),
             "url": format!("{address}?variant={}", encode(variant.sku.as_str())),
         });
+        if let Some(gtin) = details.gtins.get(&variant.sku) {
+            offer["gtin"] = gtin.as_str().into();
+        }
         if let Some(before) = variant.compare_at_price {
             offer["priceSpecification"] = json!({
                 "@type": "UnitPriceSpecification", "priceType": "https://schema.org/StrikethroughPrice",
@@ -49,10 +53,16 @@ pub(super) fn data(
         offer
     };
     let mut about = json!({
-        "@type": "Product", "name": product.title, "description": striptags(product.description.clone()).trim(),
+        "@type": "Product", "name": product.title, "description": plain(&product.description),
         "image": images.iter().map(|image| absolute(&image.src)).collect::<Vec<_>>(),
         "offers": offers.iter().map(offer).collect::<Vec<_>>(),
     });
+    // Google reads the GTIN of the product, which is that of its only variant.
+    if let [only] = &product.variants[..]
+        && let Some(gtin) = details.gtins.get(&only.sku)
+    {
+        about["gtin"] = gtin.as_str().into();
+    }
     if let Some(brand) = &product.vendor {
         about["brand"] = json!({"@type": "Brand", "name": brand});
     }

@@ -13,9 +13,6 @@ use crate::Shop;
 
 pub(super) const PATH: &str = "/assets/{*name}";
 
-/// Widths of an uploaded image. The catalog has a file for each.
-const WIDTHS: [u32; 3] = [320, 800, 1600];
-
 pub(super) struct Asset {
     name: &'static str,
     extension: &'static str,
@@ -125,21 +122,6 @@ pub(super) async fn serve(
         (header::X_CONTENT_TYPE_OPTIONS, "nosniff"),
     ];
     (headers, response).into_response()
-}
-
-/// The template filter `srcset`: the URLs of an image in all widths. Empty for an image from
-/// elsewhere.
-pub(super) fn srcset(src: &str) -> String {
-    let largest = format!("-{}.jpg", WIDTHS[WIDTHS.len() - 1]);
-    let Some(name) = src
-        .strip_suffix(&largest)
-        .filter(|name| name.starts_with("/images/"))
-    else {
-        return String::new();
-    };
-    WIDTHS
-        .map(|width| format!("{name}-{width}.jpg {width}w"))
-        .join(", ")
 }
 
 pub(crate) fn icon() -> String {

@@ -7,7 +7,7 @@ use include_dir::{Dir, include_dir};
 use minijinja::{Environment, Error, ErrorKind, Value};
 use texts::zone::Zone;
 
-use super::{own_assets::OwnAssets, templates, texts::Phrases};
+use super::{images::Images, own_assets::OwnAssets, templates, texts::Phrases};
 use crate::view::Language;
 
 /// Templates, texts and the style sheet. Files in the operator's folder replace those in `theme/`
@@ -35,6 +35,7 @@ struct Pages {
 pub struct Theme {
     pub(crate) style: String,
     pub(super) assets: Arc<OwnAssets>,
+    pub(crate) images: Arc<Images>,
     languages: BTreeMap<Language, Pages>,
 }
 
@@ -117,6 +118,7 @@ impl Theme {
         }
         let assets = Arc::new(folder.map(OwnAssets::read).transpose()?.unwrap_or_default());
         let style = files.get(STYLE).cloned().unwrap_or_default();
+        let images = Arc::new(Images::new());
         let mut languages = BTreeMap::new();
         for (name, text) in &texts {
             let code = name.strip_suffix(".ftl").and_then(Language::parse);
@@ -126,7 +128,8 @@ impl Theme {
             let phrases = Phrases::new(code, &english, text)
                 .with_context(|| format!("{TEXTS}/{name} has a mistake"))?;
             let phrases = Arc::new(phrases);
-            let environment = |base: &str| templates::environment(&files, &assets, &phrases, base);
+            let environment =
+                |base: &str| templates::environment(&files, &assets, &images, &phrases, base);
             let plain = environment("")?;
             let prefixed = environment(&format!("/{}", code.as_str()))?;
             languages.insert(
@@ -141,6 +144,7 @@ impl Theme {
         Ok(Self {
             style,
             assets,
+            images,
             languages,
         })
     }

@@ -10,12 +10,13 @@ use minijinja::{
     escape_formatter,
     value::{Kwargs, Serde},
 };
-use minijinja_contrib::filters::striptags;
 use storefront_types::Money;
+use texts::html;
 
 use super::{
     address_format::{address_format, postal_lines, regions},
     assets, carrier,
+    images::Images,
     own_assets::OwnAssets,
     swatch::swatch,
     texts::Phrases,
@@ -25,10 +26,14 @@ use crate::{cost, view};
 /// Highest price of the home page's row of small things, in minor units: $50.00, or ¥5,000.
 pub(crate) const SMALL_PRICE: i64 = 5_000;
 
+/// Search engines show about this much of a description.
+const DESCRIPTION_CHARS: usize = 160;
+
 /// Prepares the templates for one language. `base` precedes the paths of all links.
 pub(super) fn environment(
     files: &BTreeMap<String, String>,
     own_assets: &Arc<OwnAssets>,
+    images: &Arc<Images>,
     phrases: &Arc<Phrases>,
     base: &str,
 ) -> anyhow::Result<Environment<'static>> {
@@ -63,9 +68,17 @@ pub(super) fn environment(
     environment.add_filter("decimal", decimal);
     environment.add_filter("list_price", cost::list_price);
     environment.add_filter("label", cost::label);
-    environment.add_filter("striptags", striptags);
+    environment.add_filter("striptags", |text: Value| html::plain(&text.to_string()));
+    environment.add_filter("excerpt", |text: &str, max_chars: Option<usize>| {
+        html::excerpt(text, max_chars.unwrap_or(DESCRIPTION_CHARS))
+    });
     environment.add_filter("swatch", |name: &str| swatch(name).to_owned());
-    environment.add_filter("srcset", assets::srcset);
+    let known = Arc::clone(images);
+    environment.add_filter("srcset", move |src: &str| known.srcset(src));
+    let known = Arc::clone(images);
+    environment.add_filter("metadata", move |src: &str| {
+        Value::from(Serde(known.metadata(src)))
+    });
     let prefix = base.to_owned();
     environment.add_filter("list_link", move |given: Serde<Pairs>, changes: Kwargs| {
         list_link(&prefix, &given, &changes)
