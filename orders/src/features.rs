@@ -259,7 +259,6 @@ fn checkouts(
             orders: orders.clone(),
             clock: carts.clock.clone(),
             customer: None,
-            certificate: None,
             customers: KnownCustomers::default(),
             own: OwnUnits::default(),
         },

@@ -156,7 +156,6 @@ impl Shop {
                 orders: postgres,
                 clock: self.world.clone(),
                 customer: None,
-                certificate: None,
                 customers: KnownCustomers::default(),
                 own: OwnUnits::default(),
             },

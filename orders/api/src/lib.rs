@@ -28,6 +28,7 @@ mod order_batch;
 mod order_state;
 mod order_status;
 mod payment;
+mod payment_link;
 mod payment_method;
 mod pick_up;
 mod prepared_cart;
@@ -89,6 +90,9 @@ pub use order_state::{
 };
 pub use order_status::OrderStatus;
 pub use payment::{PaymentPhase, PaymentSummary};
+pub use payment_link::{
+    DraftRefusal, OpenPaymentLink, OpenedPaymentLink, PAYMENT_LINK_CODE, PaymentLinkNotice,
+};
 pub use payment_method::{
     AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentOffer, WayToPay,
 };
@@ -174,6 +178,12 @@ pub mod paths {
     pub const ESTIMATE: &str = "/internal/v1/estimates";
     /// `POST` [`crate::FillRequest`] with the token of a shopper.
     pub const FILL_CART: &str = "/internal/v1/cart/fill";
+    /// `POST` [`crate::OpenPaymentLink`] with the token of a shopper.
+    pub const OPEN_PAYMENT_LINK: &str = "/internal/v1/cart/payment-link";
+    /// `GET` [`crate::PaymentLinkNotice`] of an open draft, for `notifications`.
+    pub const PAYMENT_LINK_NOTICE: &str = "/internal/v1/payment-links/{id}";
+    /// The page behind a payment link, at an edge.
+    pub const PAYMENT_LINK: &str = "/pay/{secret}";
     /// `GET` [`crate::CartFate`].
     pub const CART_FATE: &str = "/internal/v1/carts/{id}/fate";
     /// The feed for Google Merchant Center, at an edge.
@@ -215,6 +225,12 @@ pub mod paths {
     pub mod admin {
         pub const ORDERS: &str = "/admin/v1/orders";
         pub const ORDER: &str = "/admin/v1/orders/{id}";
+        pub const DRAFTS: &str = "/admin/v1/drafts";
+        pub const PREVIEW_DRAFT: &str = "/admin/v1/drafts/preview";
+        pub const DRAFT: &str = "/admin/v1/drafts/{id}";
+        /// `GET` [`crate::QuoteResponse`].
+        pub const DRAFT_QUOTE: &str = "/admin/v1/drafts/{id}/quote";
+        pub const PLACE_DRAFT: &str = "/admin/v1/drafts/{id}/place";
         /// `GET`: the event feed.
         pub const EVENTS: &str = "/admin/v1/events";
         /// `POST`: changes up to 200 orders.

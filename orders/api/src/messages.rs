@@ -72,6 +72,20 @@ storefront_types::declare_messages! {
         "the document gets its number in a moment; try again in a few seconds";
     sku_not_sold(sku) = "this shop does not sell {sku}";
     sku_not_sold_in_currency(sku) = "the shop does not sell {sku} in this currency";
+    draft_not_found() = "there is no such draft, or somebody has deleted it";
+    draft_outdated() = "somebody has changed, placed or deleted this draft; load it again";
+    draft_used() = "this draft has already become an order";
+    draft_taken() =
+        "somebody is buying this draft right now; if the payment does not arrive, it is free again in some minutes";
+    draft_changed() = "the shop has changed this draft; open its payment link again";
+    draft_other_items() =
+        "a payment link is only for the items of its draft; open it again, or remove its code from the cart";
+    draft_other_address() =
+        "a payment link is only for the address of its draft; use that address, or remove its code from the cart";
+    draft_price_changed() =
+        "nothing was bought, because the draft may cost more now; load it again, and check its total";
+    draft_of_sellers() = "the shop cannot waive shipping or fix prices for the goods of sellers";
+    invalid_draft_discount() = "use 0 to 100 percent, or an amount of at least 0";
     market_not_found() = "the shop has no market with this currency";
     transfer_fee_forbidden() =
         "EU law forbids a surcharge on SEPA transfers; remove the fee for bank transfer and invoice, or ask a lawyer";

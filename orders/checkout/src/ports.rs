@@ -14,11 +14,12 @@ use inventory_api::{
 use orders_api::{Contact, Order};
 use orders_db::DatabaseError;
 use orders_pricing::Settings;
-use orders_records::{EnteredCard, NewOrder};
+use orders_records::{EnteredCard, NewOrder, drafts::StoredDraft};
 use orders_settings::CurrentSettings;
 use storefront_types::{
     CallContext, IdempotencyKey, LocationId, OrderId, Page, ReservationId, ShopperId, Sku,
 };
+use uuid::Uuid;
 
 /// Stock locations in order of preference.
 pub type Preferred = Arc<[LocationId]>;
@@ -139,6 +140,11 @@ pub trait Orders: Send + Sync {
     async fn has_ordered(&self, shopper: ShopperId) -> Result<bool, DatabaseError>;
 
     async fn gift_card(&self, code: &str) -> Result<Option<EnteredCard>, DatabaseError>;
+
+    /// The draft of a payment link. By default, knows none.
+    async fn draft(&self, _secret: Uuid) -> Result<Option<StoredDraft>, DatabaseError> {
+        Ok(None)
+    }
 }
 
 /// The catalog.

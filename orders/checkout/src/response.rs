@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::response::Response;
 use http::StatusCode;
-use orders_api::{NextAction, QuoteResponse, messages};
+use orders_api::{DraftRefusal, NextAction, QuoteResponse, messages};
 use orders_http::unavailable;
 use serde_json::json;
 use storefront_service::{ProblemResponse, invalid, invalid_field, private};
@@ -25,6 +25,7 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
     match reason {
         NotBought::Refused(_)
         | NotBought::NotSold(_)
+        | NotBought::Draft(_)
         | NotBought::OverLimit(_)
         | NotBought::TooMuchHeld(_) => "refused",
         NotBought::PriceChanged { .. } => "price_changed",
@@ -109,6 +110,20 @@ fn price_changed(lines: &[CartLine], quote: &QuoteResponse, used_up: &[String]) 
         .member("quote", quote)
 }
 
+fn draft_refused(refusal: DraftRefusal) -> Problem {
+    let detail = match refusal {
+        DraftRefusal::Used => messages::draft_used(),
+        DraftRefusal::Taken => messages::draft_taken(),
+        DraftRefusal::Deleted => messages::draft_not_found(),
+        DraftRefusal::OtherItems => messages::draft_other_items(),
+        DraftRefusal::OtherAddress => messages::draft_other_address(),
+        _ => messages::draft_changed(),
+    };
+    Problem::new(ProblemType::OrderConflict)
+        .detail(detail)
+        .member("reason", refusal.as_str())
+}
+
 pub fn respond(result: Result<Bought, NotBought>) -> Result<Response, ProblemResponse> {
     match result {
         Ok(Bought::Placed(order)) => Ok(private(StatusCode::CREATED, &order)),
@@ -174,6 +189,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
             let problem = invalid("delivery_address", &reason).0;
             problem.member("parts", &parts).into()
         }
+        NotBought::Draft(refusal) => draft_refused(refusal).into(),
         NotBought::NoPostcode => invalid_field("delivery_address.postal_code", messages::empty()),
         NotBought::NotPayable => {
             let reason = "the shop does not offer this way to pay for this delivery; choose another one, or another delivery";

@@ -8,6 +8,7 @@ mod arrival;
 mod bulk_actions;
 mod commands;
 mod documents;
+mod drafts;
 mod history_schema;
 mod internal;
 mod jobs;

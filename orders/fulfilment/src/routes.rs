@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{documents, internal, shopper, staff, staff_view, sub_orders};
+use crate::{documents, drafts, internal, shopper, staff, staff_view, sub_orders};
 use axum::{
     Router,
     routing::{get, post},
@@ -27,6 +27,18 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(documents::invoice));
     let mut staff = OpenApiRouter::new()
         .routes(routes!(staff::list::list, staff::phone_orders::create))
+        .routes(routes!(
+            drafts::routes::list_drafts,
+            drafts::routes::create_draft
+        ))
+        .routes(routes!(drafts::routes::preview_draft))
+        .routes(routes!(
+            drafts::routes::show_draft,
+            drafts::routes::change_draft,
+            drafts::routes::delete_draft
+        ))
+        .routes(routes!(drafts::routes::quote_draft))
+        .routes(routes!(drafts::routes::place_draft))
         .routes(routes!(staff::events::feed))
         .routes(routes!(staff::bulk::change))
         .routes(routes!(staff::bulk::list, staff::bulk::begin))
@@ -70,6 +82,11 @@ pub fn routes() -> Routes<Arc<App>> {
         .route(paths::ORDERS_TO_TELL, post(internal::notifications::orders))
         .route(MISSED_EVENTS, post(internal::notifications::missed_events))
         .route(paths::INTERNAL_PART, get(sub_orders::for_message))
+        .route(paths::OPEN_PAYMENT_LINK, post(drafts::payment_link::open))
+        .route(
+            paths::PAYMENT_LINK_NOTICE,
+            get(drafts::payment_link::notice),
+        )
         .route(paths::STOCK, post(internal::availability::stock))
         .route(paths::PURCHASES, post(internal::customers::purchases))
         .route(paths::ERASURES, post(internal::customers::erase))

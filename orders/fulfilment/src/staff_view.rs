@@ -15,7 +15,7 @@ use utoipa::{
     openapi::{OpenApi, RefOr, Schema},
 };
 
-use crate::{app::App, redaction::for_staff};
+use crate::{app::App, drafts::linked::LinkedOrders, redaction::for_staff};
 
 #[derive(Serialize, ToSchema)]
 struct LineAmounts {
@@ -109,6 +109,17 @@ pub(crate) fn respond(order: &OrderAggregate, detail: &OrderDetail) -> Response 
     with_etag(for_staff(&document(order, detail)), detail.version.into())
 }
 
+/// Like [`respond`], with the orders that belong to this one.
+pub(crate) fn respond_with_links(
+    order: &OrderAggregate,
+    detail: &OrderDetail,
+    linked: &LinkedOrders,
+) -> Response {
+    let mut document = document(order, detail);
+    extend(&mut document, linked);
+    with_etag(for_staff(&document), detail.version.into())
+}
+
 impl App {
     pub(crate) async fn listed(&self, page: Page<OrderSummary>) -> Answer {
         let ids = Vec::from_iter(page.items.iter().map(|order| order.id));
@@ -157,6 +168,7 @@ pub(crate) fn describe(api: &mut OpenApi) {
         ("OrderDetail", LastWrite::schema()),
         ("OrderDetail", OrderRates::schema()),
         ("OrderDetail", OwnFields::schema()),
+        ("OrderDetail", LinkedOrders::schema()),
     ] {
         if let (Some(RefOr::T(schema)), RefOr::T(more)) = (components.schemas.get_mut(name), more) {
             add_properties(schema, &more);

@@ -110,7 +110,12 @@ impl App {
         let order = self.annotated(id).await?;
         let detail = self.detail_of(&order).await;
         let Some(seller) = calling_seller() else {
-            return Ok(staff_view::respond(&order.aggregate, &detail));
+            let linked = self.linked_orders(&order.aggregate).await?;
+            return Ok(staff_view::respond_with_links(
+                &order.aggregate,
+                &detail,
+                &linked,
+            ));
         };
         let mut sub_order = order
             .aggregate

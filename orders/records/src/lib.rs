@@ -13,6 +13,7 @@ mod by_key;
 mod columns;
 mod command;
 mod deadline;
+pub mod drafts;
 mod effect;
 pub mod gift_card_refunds;
 pub mod gift_cards;

@@ -25,6 +25,9 @@ const OF_SHOPPER: &str =
     "shopper_id in (select $1 union all select guest_id from guest_link where account_id = $1)
      and $1 in (shopper_id, owner_of(shopper_id, contact))";
 
+/// An open draft has one of the contacts `$2`. A placed one has no content.
+const DRAFT_HAS_CONTACT: &str = "coalesce(content #>> '{fields,contact,email}', content #>> '{fields,contact,phone_number}') = any($2)";
+
 impl OrderStore {
     /// [`Self::personal_data`] of a shopper without contacts.
     pub async fn customer_data(
@@ -85,6 +88,8 @@ impl OrderStore {
                                   from licence_key where order_id = any(ids.list)),
                  'open_payments', (select jsonb_agg(to_jsonb(held) order by created_at) from hold_contact held
                                    where {OF_SHOPPER} or coalesce(contact ->> 'email', contact ->> 'phone_number') = any($2)),
+                 'drafts', (select jsonb_agg(content -> 'fields' order by created_at) from draft_order
+                            where content is not null and ({DRAFT_HAS_CONTACT} or follows = any(ids.list))),
                  'opened_downloads', (select jsonb_agg(to_jsonb(opened) order by at) from opened_download opened where order_id = any(ids.list)),
                  'browsers', (select jsonb_agg(to_jsonb(browser)) from order_browser browser where order_id = any(ids.list)))
              from ids"
@@ -120,6 +125,19 @@ impl OrderStore {
         let closed = orders.iter().filter(|(_, is_closed)| *is_closed);
         let closed = Vec::from_iter(closed.map(|(id, _)| *id));
         let has_open = closed.len() < all.len();
+        // Before the orders, through which it finds some drafts, and the links of `DraftStore::share_owner`.
+        let erase_drafts = sqlx::query(AssertSqlSafe(format!(
+            "with links as (delete from guest_link where address = any($2) and not $4 and guest_id in (
+                     select shopper_id from shop_order where id = any(array(select order_id from draft_order where order_id = any($1)))))
+             update draft_order set content = null
+             where content is not null and ({DRAFT_HAS_CONTACT} or follows = any($1)) and created_at <= coalesce($3::timestamptz, 'infinity')"
+        )));
+        let erase_drafts = erase_drafts
+            .bind(&all)
+            .bind(&person.contacts)
+            .bind(person.until)
+            .bind(has_open);
+        within(erase_drafts.execute(&self.sql)).await?;
         // One statement, because nothing finds an order again that has lost its contact. The names of
         // withdrawals stay as proof. Tax law keeps the buyer of an invoice, whom credit notes name too.
         let erase = sqlx::query(

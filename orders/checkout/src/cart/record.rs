@@ -15,7 +15,7 @@ use orders_api::{
     Cart, CartChange, CartLine as ShownLine, CartRefusal, Draft, MAX_CART_CODES, PartGoods,
 };
 use orders_pricing::{DeliveryPlace, Place, Priced, TaxBasis};
-use orders_records::EnteredCard;
+use orders_records::{EnteredCard, drafts::DraftCode};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, Money, OrderId, Sku};
 
@@ -248,6 +248,43 @@ impl CartRecord {
         self.id = now.new_id;
         self.checked_at = now.ms / 1_000;
         self.via = None;
+        self.codes.retain(|code| DraftCode::parse(code).is_none());
+    }
+
+    /// The draft whose payment link has filled the cart.
+    pub fn draft_code(&self) -> Option<DraftCode> {
+        self.codes.iter().find_map(|code| DraftCode::parse(code))
+    }
+
+    /// Makes this the cart of a draft. Returns `false`, and changes nothing, if the shopper would lose
+    /// units without having agreed.
+    pub(crate) fn take_draft(
+        &mut self,
+        goods: &Self,
+        code: DraftCode,
+        replaces_cart: bool,
+        now: Moment,
+    ) -> bool {
+        if self.draft_code() == Some(code) && self.units() == goods.units() {
+            return true;
+        }
+        let is_kept = |own: &CartLine| {
+            let line = goods.line_of(&own.sku);
+            line.is_some_and(|line| line.quantity >= own.quantity)
+        };
+        if !replaces_cart && !self.lines.iter().all(is_kept) {
+            return false;
+        }
+        if self.lines.is_empty() {
+            self.start(now);
+            self.seen_at_ms = Some(now.ms);
+        }
+        self.priced_at = goods.priced_at;
+        self.lines.clone_from(&goods.lines);
+        self.codes = vec![code.to_string()];
+        self.gift_cards.truncate(MAX_CART_CODES - 1);
+        self.changed();
+        true
     }
 
     /// Adds units.
@@ -345,6 +382,8 @@ impl CartRecord {
         let first = quotes.first()?;
         let of_merchant = first.unit_price.currency();
         let wanted = match wanted {
+            // The amounts of a draft have its currency.
+            _ if self.draft_code().is_some() => None,
             WantedCurrency::AsItIs => None,
             WantedCurrency::OfMerchant => Some(of_merchant),
             WantedCurrency::Given(currency) => Some(currency),

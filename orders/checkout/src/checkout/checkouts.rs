@@ -2,7 +2,7 @@
 
 use std::{sync::Arc, time::Duration};
 
-use orders_api::{CheckoutQuote, Order, OrderStatus, PartGoods, RatesSource};
+use orders_api::{CheckoutQuote, DraftRefusal, Order, OrderStatus, PartGoods, RatesSource};
 use orders_records::NewOrder;
 use storefront_token::{Claims, Kind};
 use storefront_types::{CallContext, OrderId, Problem};
@@ -111,6 +111,8 @@ pub enum NotBought {
     NoPostcode,
     /// The shop does not offer this way to pay for this delivery.
     NotPayable,
+    /// The cart names a draft whose terms do not hold for it.
+    Draft(DraftRefusal),
     /// The shop no longer sells these.
     NotSold(Vec<Shortage>),
     MixedCurrencies,
@@ -151,6 +153,7 @@ impl From<NoQuote> for NotBought {
             NoQuote::NotDelivered => Self::NotDelivered,
             NoQuote::NotDeliveredBy(parts) => Self::NotDeliveredBy(parts),
             NoQuote::NotPayable => Self::NotPayable,
+            NoQuote::Draft(refusal) => Self::Draft(refusal),
             NoQuote::Invalid => Self::TooLarge,
             NoQuote::NoRates => Self::Unavailable(Service::QuoteHook),
             NoQuote::NoPostcode => Self::NoPostcode,

@@ -3,9 +3,14 @@
 use async_trait::async_trait;
 use orders_api::{Contact, Order};
 use orders_db::{Connections, DatabaseError, fault, until_outage};
-use orders_records::{EnteredCard, NewOrder, OrderStore, Settlement, gift_cards};
+use orders_records::{
+    EnteredCard, NewOrder, OrderStore, Settlement,
+    drafts::{DraftStore, StoredDraft},
+    gift_cards,
+};
 use storefront_types::{IdempotencyKey, OrderId, ShopperId};
 use tokio::sync::watch;
+use uuid::Uuid;
 
 use super::ledger::acknowledger::Acknowledger;
 use crate::ports::Orders;
@@ -68,5 +73,9 @@ impl Orders for LiveOrders {
 
     async fn gift_card(&self, code: &str) -> Result<Option<EnteredCard>, DatabaseError> {
         until_outage(gift_cards::find(&self.sql, code)).await
+    }
+
+    async fn draft(&self, secret: Uuid) -> Result<Option<StoredDraft>, DatabaseError> {
+        until_outage(DraftStore(&self.sql).find_by_secret(secret)).await
     }
 }

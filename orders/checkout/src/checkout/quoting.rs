@@ -2,6 +2,7 @@
 
 pub(crate) mod codes;
 mod customers;
+pub(crate) mod draft;
 pub(crate) mod hook_request;
 pub(crate) mod known_customers;
 pub(crate) mod own_units;

@@ -2,6 +2,7 @@
 
 mod availability;
 mod cart_outcome;
+mod draft;
 mod estimate;
 mod hold;
 pub(crate) mod join;

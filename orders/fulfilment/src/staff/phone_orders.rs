@@ -9,7 +9,7 @@ use orders_api::{
     WayToPay, messages, paths::admin,
 };
 use orders_checkout::{
-    Bought, CartError, CartRecord, NotBought, Owner, checked, destination, not_bought,
+    Bought, CartError, CartRecord, Checkouts, NotBought, Owner, checked, destination, not_bought,
 };
 use orders_http::{Answer, database_failed, no_such_order, required_key, unavailable};
 use orders_payments::Payments;
@@ -102,15 +102,30 @@ pub(crate) fn place(address: &Address) -> Result<Place, ProblemResponse> {
     Ok(place.with_code())
 }
 
-fn owner_of(name: &str) -> Result<Owner, ProblemResponse> {
+/// The same name always gives the same id.
+pub(crate) fn id_of(name: &str) -> Uuid {
     let hash = Sha256::digest(name);
+    Uuid::new_v8(std::array::from_fn(|at| hash[at]))
+}
+
+pub(crate) fn owner_of(name: &str) -> Result<Owner, ProblemResponse> {
     Ok(Owner {
-        shopper: ShopperId::new(Uuid::new_v8(std::array::from_fn(|at| hash[at]))),
+        shopper: ShopperId::new(id_of(name)),
         home: HOME.parse().map_err(|_| ProblemType::Internal)?,
     })
 }
 
 impl App {
+    /// The checkout of staff, which takes no payment.
+    pub(crate) fn for_staff(&self, context: &CallContext) -> Checkouts {
+        let mut checkouts = self.checkouts.with_context(context.clone());
+        checkouts.services.payments = Payments::new(None);
+        checkouts.has_order_limits = false;
+        checkouts.needs_payment_method = false;
+        checkouts.time_zone = Some(self.business.zone());
+        checkouts
+    }
+
     /// Makes sure before the purchase that its order can have these fields.
     async fn claim(&self, shopper: ShopperId, own: &OwnFields) -> Result<(), ProblemResponse> {
         let claim = self.states.claim_own_fields(shopper, own).await;
@@ -202,11 +217,7 @@ pub(crate) async fn create(
         .collect();
     let mut choices = json!([order.currency, order.shipping_method]).to_string();
     let goods = app.cart(&context, &lines, order.currency).await?;
-    let mut checkouts = app.checkouts.with_context(context.clone());
-    checkouts.services.payments = Payments::new(None);
-    checkouts.has_order_limits = false;
-    checkouts.needs_payment_method = false;
-    checkouts.time_zone = Some(app.business.zone());
+    let checkouts = app.for_staff(&context);
     // Each request has a customer of its own, so that a repetition finds the cart.
     let owner = owner_of(&format!("order by phone {staff} {}", key.as_str()))?;
     let fill = |cart: &mut CartRecord| {

@@ -2,9 +2,13 @@
 
 use orders_api::UnusedCode;
 use orders_pricing::{Class, DiscountReason, Quote, Settings, Subject};
+use orders_records::drafts::DraftCode;
 
 /// `None` if the code lowers the price.
 pub(crate) fn unused(settings: &Settings, quote: &Quote, code: &str) -> Option<UnusedCode> {
+    if DraftCode::parse(code).is_some() {
+        return None;
+    }
     let Some(discount) = settings.discount_of(code) else {
         let reason = DiscountReason::UnknownCode;
         return Some(UnusedCode::new(code.to_owned(), reason, false));

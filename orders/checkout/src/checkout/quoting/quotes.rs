@@ -8,20 +8,20 @@ use std::{
 
 use futures_util::future::join_all;
 use orders_api::{
-    CheckoutQuote, Deduction, Destination, PartGoods, PaymentOffer, PaymentQuote, QuotedLine,
-    RatesSource, ShippingOffer,
+    CheckoutQuote, Deduction, Destination, DraftRefusal, PartGoods, PaymentOffer, PaymentQuote,
+    QuotedLine, RatesSource, ShippingOffer,
 };
 use orders_payments::Payments;
 use orders_pricing::{
     Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Names, Offer, Priced, PricingError,
-    Rates, Settings, Subject, TaxBasis, TaxCertificate, Wanted, WayOffer, WaysToPay, coupon_sku,
-    gift_card_sku,
+    Rates, Settings, Subject, TaxBasis, Wanted, WayOffer, WaysToPay, coupon_sku, gift_card_sku,
 };
 use orders_records::EnteredCard;
 use storefront_types::{CallContext, Currency, Money, OrderId, SellerId, ShopperId, Sku};
 use time::OffsetDateTime;
 
 use super::{
+    draft::DraftTerms,
     hook_request::HookRequest,
     known_customers::KnownCustomers,
     own_units::OwnUnits,
@@ -45,6 +45,8 @@ pub enum NoQuote {
     NotDeliveredBy(Vec<PartGoods>),
     /// The shopper cannot pay like this for this delivery.
     NotPayable,
+    /// The cart names a draft whose terms do not hold for it.
+    Draft(DraftRefusal),
     /// The cart or a setting is out of bounds.
     Invalid,
     /// The shop has a quote hook, and no rates of it for this cart and address.
@@ -86,6 +88,8 @@ pub struct Choice {
     pub is_preview: bool,
     /// Prices the goods alone, so that no shipping method has to take them.
     pub(crate) ignores_shipping: bool,
+    /// A draft that staff price. A shopper's cart names its draft with a code.
+    pub(crate) draft: Option<Arc<DraftTerms>>,
 }
 
 /// Everything that a price was calculated from.
@@ -114,8 +118,6 @@ pub struct Quotes {
     pub clock: Arc<dyn Clock>,
     /// The account of the shopper. Guests have no discounts for customers.
     pub customer: Option<ShopperId>,
-    /// The buyer pays no tax. Only staff decide that.
-    pub certificate: Option<TaxCertificate>,
     pub customers: KnownCustomers,
     pub own: OwnUnits,
 }
@@ -148,6 +150,22 @@ impl Quotes {
         Ok(request.map(|request| (request, input)))
     }
 
+    async fn draft_terms(
+        &self,
+        cart: &CartRecord,
+        choice: &Choice,
+    ) -> Result<Option<Arc<DraftTerms>>, NoQuote> {
+        let Some(code) = cart.draft_code().filter(|_| choice.draft.is_none()) else {
+            return Ok(choice.draft.clone());
+        };
+        let found = self.orders.draft(code.secret).await;
+        let draft = found.map_err(|_| NoQuote::Unavailable)?;
+        let draft = draft.ok_or(NoQuote::Draft(DraftRefusal::Deleted))?;
+        let address = choice.address.as_deref();
+        let terms = DraftTerms::of((code, &draft), cart, address, &choice.refused);
+        Ok(Some(Arc::new(terms.map_err(NoQuote::Draft)?)))
+    }
+
     /// Like [`Self::price`]. It never calls the quote hook, and prices no address without its rates.
     pub(crate) async fn price_with_input(
         &self,
@@ -156,6 +174,7 @@ impl Quotes {
         choice: Choice,
     ) -> Result<(Priced, Input), NoQuote> {
         let settings = self.settings.get().await.ok_or(NoQuote::Unavailable)?;
+        let draft = self.draft_terms(cart, &choice).await?;
         let mut input = arrange(&settings, cart, choice.delivery, self.clock.date())?;
         let stored = match HookRequest::of(&self.hook, &input, choice.address.as_deref()) {
             Some(request) => Some(request.find(choice.rates).ok_or(NoQuote::NoRates)?),
@@ -164,7 +183,7 @@ impl Quotes {
         let of_hook = stored.as_ref().map(StoredRates::quoted);
         let mut rates = stored.and_then(|stored| stored.rates).unwrap_or_default();
         rates.replace_methods(&mut input);
-        let certificate = self.certificate.clone();
+        let certificate = draft.as_ref().and_then(|terms| terms.content.certificate());
         if certificate.is_some() {
             rates.exempt(&mut input);
         }
@@ -196,9 +215,12 @@ impl Quotes {
                 && !settings.is_blocked(&card.id)
                 && card.is_test() == is_test
         };
-        let cards: Vec<(Id, Sku)> = cart
-            .gift_cards
+        let of_draft = draft.as_ref().map(|terms| &terms.content.gift_cards[..]);
+        let of_draft = of_draft.unwrap_or_default();
+        let entered = cart.gift_cards.iter();
+        let cards: Vec<(Id, Sku)> = of_draft
             .iter()
+            .chain(entered.filter(|card| !of_draft.contains(card)))
             .filter(is_usable)
             .filter_map(|card| Some((card.id.clone(), gift_card_sku(&card.id)?)))
             .collect();
@@ -229,11 +251,13 @@ impl Quotes {
                 balance: balance.unwrap_or(0),
             }
         }));
+        let unused_codes = draft.as_ref().map(|terms| terms.apply(&mut input));
         if let Some(methods) = &choice.quoted_methods {
             methods.choose(&mut input);
         }
         let quote = orders_pricing::quote_with_rates(&input, &rates);
-        let quote = quote.map_err(|error| no_quote(error, &input, cart))?;
+        let mut quote = quote.map_err(|error| no_quote(error, &input, cart))?;
+        quote.explain.extend(unused_codes.into_iter().flatten());
         let is_applied = |id: &Id| {
             let used = |why: &orders_pricing::Explanation| {
                 why.subject == Subject::Discount(id.clone())
@@ -247,7 +271,8 @@ impl Quotes {
             .map(|(_, sku)| sku);
         // Discounts for the first order share one unit.
         let coupons: BTreeSet<Sku> = coupons.collect();
-        let coupons = coupons.into_iter().map(|sku| (sku, 1));
+        let unit = draft.and_then(|terms| terms.unit.clone());
+        let coupons = coupons.into_iter().chain(unit).map(|sku| (sku, 1));
         let cards = quote
             .gift_cards
             .iter()

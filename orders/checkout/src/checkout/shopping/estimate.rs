@@ -65,9 +65,12 @@ impl Checkouts {
                 | NoQuote::NoPostcode
                 | NoQuote::EmptyCart,
             ) => Ok(None),
-            Err(reason @ (NoQuote::Unavailable | NoQuote::Invalid | NoQuote::NoRates)) => {
-                Err(reason.into())
-            }
+            Err(
+                reason @ (NoQuote::Unavailable
+                | NoQuote::Invalid
+                | NoQuote::NoRates
+                | NoQuote::Draft(_)),
+            ) => Err(reason.into()),
         }
     }
 

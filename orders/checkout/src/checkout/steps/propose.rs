@@ -59,7 +59,9 @@ impl Checkouts {
 
     async fn check_limits(&self, cart: &CartRecord) -> Result<(), NotBought> {
         let settings = self.quotes.settings.get().await;
-        let Some(settings) = settings.filter(|_| self.has_order_limits) else {
+        // Staff have chosen the quantities of a draft.
+        let is_limited = self.has_order_limits && cart.draft_code().is_none();
+        let Some(settings) = settings.filter(|_| is_limited) else {
             return Ok(());
         };
         let over = |line: &CartLine| {
