@@ -12,6 +12,7 @@ use tokio::{
 };
 
 use crate::{
+    business::CurrentBusiness,
     orders::Orders,
     queue::{Claimed, Party},
     template,
@@ -25,6 +26,7 @@ pub(crate) const BATCH_SIZE: usize = 50;
 pub(crate) struct Batch<'a> {
     sql: &'a Pool,
     service: &'a Orders,
+    business: &'a CurrentBusiness,
     request: OrdersToTellRequest,
     read_timeout: Duration,
     read: OnceCell<OrdersToTell>,
@@ -41,6 +43,7 @@ impl<'a> Batch<'a> {
     pub(crate) fn new(
         sql: &'a Pool,
         service: &'a Orders,
+        business: &'a CurrentBusiness,
         messages: &[Claimed],
         read_timeout: Duration,
     ) -> Self {
@@ -56,6 +59,7 @@ impl<'a> Batch<'a> {
         Self {
             sql,
             service,
+            business,
             request,
             read_timeout,
             read: OnceCell::new(),
@@ -93,7 +97,9 @@ impl<'a> Batch<'a> {
         if let Some(texts) = known.get(&key) {
             return texts.clone();
         }
-        let texts = Arc::new(template::texts_of(self.sql, kind, language).await);
+        let mut texts = template::texts_of(self.sql, kind, language).await;
+        texts.country = self.business.country().await;
+        let texts = Arc::new(texts);
         known.insert(key, texts.clone());
         texts
     }

@@ -6,6 +6,7 @@ use std::{
 };
 
 use orders_api::PublicBusiness;
+use texts::country::Profile;
 use tokio::sync::Mutex;
 
 use crate::orders::Orders;
@@ -38,6 +39,10 @@ impl CurrentBusiness {
             orders,
             known: Arc::new(Mutex::new(known)),
         }
+    }
+
+    pub(crate) async fn country(&self) -> Option<&'static Profile> {
+        self.get().await.ok()?.profile()
     }
 
     /// The business as of some seconds ago. Fails only until `orders` has answered once.

@@ -704,6 +704,8 @@ impl Letter {
             contact: Some(Contact::Email("ada@example.org".to_owned())),
             at: OffsetDateTime::UNIX_EPOCH,
         });
+        let currency = texts.country.map_or(Currency::EUR, |home| home.currency);
+        let carrier = texts.country.and_then(|home| home.carriers.first().copied());
         let order = OrderSummary {
             number: "7K2M9-4XQ0D".to_owned(),
             status,
@@ -711,21 +713,21 @@ impl Letter {
                 title: "Desk Lamp".to_owned(),
                 quantity: 2,
             }],
-            total: Money::new(3_998, Currency::EUR),
-            current_total: Money::new(3_998, Currency::EUR),
+            total: Money::new(3_998, currency),
+            current_total: Money::new(3_998, currency),
             due: None,
-            receipt: Receipt::sample(),
+            receipt: Receipt::sample(currency),
             credit: Receipt::default(),
             tracking: matches!(kind, Kind::Shipped | Kind::Tracked)
-                .then(|| ("DHL".to_owned(), "JD014600003".to_owned())),
+                .then(|| (carrier.unwrap_or("DHL").to_owned(), "JD014600003".to_owned())),
             refund: Vec::from_iter(
-                has_refund.then_some(("refund", Money::new(1_999, Currency::EUR))),
+                has_refund.then_some(("refund", Money::new(1_999, currency))),
             ),
             link: Some("https://shop.example/orders/1/track?token=sample".to_owned()),
             withdrawal,
             zone: None,
             advice: Advice {
-                return_address: "Lamps & Co\nMain Street 1\n10115 Berlin".to_owned(),
+                return_address: "Lamps & Co\n1 Main Street".to_owned(),
                 ..Advice::default()
             },
             digital: Vec::new(),

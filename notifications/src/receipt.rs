@@ -3,6 +3,7 @@
 use orders_api::{Cost, Deduction, NO_SHIPPING, Order, RefundBreakdown, RefundItem};
 use serde::Serialize;
 use storefront_types::{Currency, Money};
+use texts::country::TaxStyle;
 
 use crate::texts::Texts;
 
@@ -10,6 +11,8 @@ const DISCOUNT: &str = "discount";
 const DELIVERY: &str = "delivery";
 const TOTAL: &str = "total";
 const CREDIT: &str = "credit";
+const INCLUDED_VAT: &str = "tax-included";
+const INCLUDED_TAX: &str = "credit-tax";
 
 #[derive(Clone, Debug)]
 enum Name {
@@ -79,7 +82,7 @@ impl Receipt {
             ("fee", if_any(fee)),
             ("tax", if_any(added_tax)),
             (TOTAL, always(cost.total.amount())),
-            ("tax-included", if_any(included_tax)),
+            (INCLUDED_VAT, if_any(included_tax)),
             ("gift-cards", if_any(-cards)),
             ("after-gift-cards", always(rest).filter(|_| cards != 0)),
         ];
@@ -103,7 +106,7 @@ impl Receipt {
         });
         let sums = [
             (CREDIT, refund.total()),
-            ("credit-tax", refund.tax()),
+            (INCLUDED_TAX, refund.tax()),
             ("retained", refund.retained()),
         ];
         let sums = sums.into_iter().filter(|(_, amount)| *amount != 0);
@@ -112,17 +115,18 @@ impl Receipt {
     }
 
     /// For the preview of a message.
-    pub(crate) fn sample() -> Self {
-        let euros = |cents| Money::new(cents, Currency::EUR);
+    pub(crate) fn sample(currency: Currency) -> Self {
+        let money = |amount| Money::new(amount, currency);
         Self(vec![
-            (Name::Goods("Desk Lamp".to_owned(), 2, 0), euros(3_998)),
-            (Name::Part(DELIVERY), euros(0)),
-            (Name::Part(TOTAL), euros(3_998)),
-            (Name::Part("tax-included"), euros(638)),
+            (Name::Goods("Desk Lamp".to_owned(), 2, 0), money(3_998)),
+            (Name::Part(DELIVERY), money(0)),
+            (Name::Part(TOTAL), money(3_998)),
+            (Name::Part(INCLUDED_VAT), money(638)),
         ])
     }
 
     pub(crate) fn rows(&self, texts: &Texts) -> Vec<Row> {
+        let has_vat = texts.country.is_none_or(|home| home.tax == TaxStyle::Vat);
         let row = |(name, amount): &(Name, Money)| Row {
             name: match name {
                 Name::Goods(title, units, 0) => format!("{units} × {title}"),
@@ -132,6 +136,7 @@ impl Receipt {
                         texts.get("backordered", &[])
                     )
                 }
+                Name::Part(INCLUDED_VAT) if !has_vat => texts.get(INCLUDED_TAX, &[]),
                 Name::Part(key) => texts.get(key, &[]),
                 Name::Named(key, names) => format!("{} ({names})", texts.get(key, &[])),
             },

@@ -97,6 +97,7 @@ pub async fn serve(
     let templates = Templates {
         sql: delivery.queue.sql.clone(),
         brand: delivery.brand.clone(),
+        business: delivery.business.clone(),
     };
     let subscribers = Subscribers {
         sql: delivery.queue.sql.clone(),

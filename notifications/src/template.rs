@@ -22,6 +22,7 @@ use storefront_types::{Page, Problem, ProblemType};
 use utoipa::ToSchema;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
+use crate::business::CurrentBusiness;
 use crate::kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, names};
 use crate::letter::Letter;
 use crate::look::Look;
@@ -38,6 +39,7 @@ type Parts = BTreeMap<String, String>;
 pub(crate) struct Templates {
     pub(crate) sql: Pool,
     pub(crate) brand: CurrentBrand,
+    pub(crate) business: CurrentBusiness,
 }
 
 /// The texts of a message in one language.
@@ -313,7 +315,8 @@ async fn preview(
     Path((name, language)): Path<(String, String)>,
     StrictJson(given): StrictJson<Parts>,
 ) -> Result<Json<EmailPreview>> {
-    let texts = known(&name, &language)?;
+    let mut texts = known(&name, &language)?;
+    texts.country = templates.business.country().await;
     let own = checked(&name, &texts, given)?;
     let brand = templates.brand.get(&background_context()).await;
     let letter = Letter::sample(&with_own(texts, &name, own), &brand.name, &name);

@@ -1,8 +1,8 @@
 //! Every text that a person reads: from the Fluent files in `locales/`, or from the merchant.
 
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{collections::BTreeMap, sync::{Arc, LazyLock}};
 
-use ::texts::{Formats, zone::Zone};
+use ::texts::{Formats, country::Profile, zone::Zone};
 use fluent_bundle::{FluentArgs, FluentResource, concurrent::FluentBundle};
 use notifications_api::{LANGUAGES, messages};
 use storefront_types::{Message, Money};
@@ -18,6 +18,8 @@ type Bundle = FluentBundle<FluentResource>;
 /// The texts of one language.
 pub(crate) struct Texts {
     pub(crate) language: &'static str,
+    /// The country of the shop, if it has named one.
+    pub(crate) country: Option<&'static Profile>,
     bundle: &'static Bundle,
     /// Texts of the merchant by key. They replace those of the file.
     pub(crate) own: BTreeMap<String, String>,
@@ -55,6 +57,7 @@ pub(crate) fn texts(tag: &str) -> Texts {
         .unwrap_or(0);
     Texts {
         language: LOCALES[nth].0,
+        country: None,
         bundle: &BUNDLES[nth],
         own: BTreeMap::new(),
     }
@@ -152,20 +155,24 @@ impl Texts {
             .unwrap_or_default()
     }
 
+    fn formats(&self) -> Arc<Formats> {
+        Formats::in_country(self.language, self.country)
+    }
+
     /// `€1,204.95`, as on the pages of the shop.
     pub(crate) fn money(&self, money: Money) -> String {
-        Formats::of(self.language).money(money)
+        self.formats().money(money)
     }
 
     pub(crate) fn date(&self, at: OffsetDateTime) -> String {
-        Formats::of(self.language).minute(at)
+        self.formats().minute(at)
     }
 
     /// Writes a day such as `2027-01-31` as the language does.
     pub(crate) fn day(&self, day: &str) -> String {
         let format = time::macros::format_description!("[year]-[month]-[day]");
         match time::Date::parse(day, format) {
-            Ok(day) => Formats::of(self.language).day(day.midnight().assume_utc()),
+            Ok(day) => self.formats().day(day.midnight().assume_utc()),
             Err(_) => day.to_owned(),
         }
     }
@@ -174,7 +181,7 @@ impl Texts {
     pub(crate) fn date_in(&self, at: OffsetDateTime, zone: Option<&Zone>) -> String {
         match zone {
             Some(zone) => {
-                let clock = Formats::of(self.language).clock(zone.local(at));
+                let clock = self.formats().clock(zone.local(at));
                 format!("{clock} ({zone})")
             }
             None => self.date(at),

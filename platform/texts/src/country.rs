@@ -108,6 +108,11 @@ impl Profile {
         PROFILES.values()
     }
 
+    /// The language of a new shop. The built-in pages are in English and German.
+    pub fn shop_language(&self) -> &'static str {
+        if self.language == "de" { "de" } else { "en" }
+    }
+
     pub fn time_zone(&self) -> Zone {
         self.zone.parse().unwrap_or_default()
     }

@@ -21,6 +21,8 @@ use icu_time::{DateTime, Time};
 use storefront_types::{Currency, Money};
 use time::{OffsetDateTime, UtcOffset};
 
+use crate::country::Profile;
+
 /// A shop has a few languages. More than these are made anew for each text.
 const MOST_LANGUAGES: usize = 64;
 
@@ -55,6 +57,15 @@ impl Formats {
             known.insert(language.to_owned(), formats.clone());
         }
         formats
+    }
+
+    /// A language such as `en`, as the shop's country writes it: `16 Dec 2026` in the UK, and a plain
+    /// `$` for Canadian dollars in Canada. A tag that names a country keeps it.
+    pub fn in_country(language: &str, home: Option<&Profile>) -> Arc<Self> {
+        match home.filter(|_| !language.contains(['-', '_'])) {
+            Some(home) => Self::of(&format!("{language}-{}", home.code)),
+            None => Self::of(language),
+        }
     }
 
     fn new(locale: &Locale) -> Option<Self> {

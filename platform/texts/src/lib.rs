@@ -5,6 +5,7 @@
 //! The inventory does not depend on this crate: nodes of different versions must decide alike.
 
 pub mod address;
+pub mod carrier;
 pub mod clean;
 pub mod code;
 mod contact;

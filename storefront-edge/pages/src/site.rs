@@ -151,6 +151,7 @@ impl Site {
                 let zone = of_orders.rules.time_zone.as_deref();
                 let zone = zone.and_then(|name| name.parse::<Zone>().ok());
                 self.theme.set_zone(&zone.unwrap_or_default());
+                self.theme.set_country(of_orders.business.profile());
                 let profile = profile.or_named(self.first_name.as_deref());
                 let brand = Arc::new(Brand::new(
                     &self.theme,

@@ -2,7 +2,6 @@
 
 mod address_format;
 pub(crate) mod assets;
-mod carrier;
 pub(crate) mod compressed;
 pub(crate) mod images;
 pub(crate) mod loader;

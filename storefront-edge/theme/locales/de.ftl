@@ -175,7 +175,12 @@ delivery-costs = Der Versand kostet { $price } ({ $country })
 delivery-free-from = Der Versand kostet { $price }, und nichts ab { $from } ({ $country })
 delivery-up-to = Der Versand kostet höchstens { $price } ({ $country })
 delivery-up-to-free-from = Der Versand kostet höchstens { $price }, und nichts ab { $from } ({ $country })
-price-with-tax = Inkl. MwSt.,
+name-of-tax = { TAX() ->
+    [vat] MwSt.
+    [gst] GST
+   *[other] Steuer
+}
+price-with-tax = Inkl. { name-of-tax },
 price-without-tax = Zzgl. Steuer,
 price-delivery = zzgl. Versandkosten
 price-no-delivery = keine Versandkosten
@@ -337,7 +342,7 @@ link-copy = Dieselben Produkte in einen neuen Warenkorb legen
 link-orders = Ihre Bestellungen ansehen
 link-products = Alle Produkte ansehen
 assistant-subtotal = Zwischensumme
-assistant-total-with-tax = Gesamt, inklusive { $tax } MwSt.
+assistant-total-with-tax = Gesamt, inklusive { $tax } { name-of-tax }
 assistant-estimate = Voraussichtliche Summe. Versand und Steuer hängen von der Adresse ab.
 assistant-cheapest = Günstigster Versand
 assistant-fastest = Schnellster Versand
@@ -360,7 +365,7 @@ delivery = Versand
 delivery-later = Vervollständigen Sie die Adresse, dann sehen Sie den Versand und die Summe.
 free = Kostenlos
 tax = Steuer
-tax-included = Enthält { $tax } MwSt.
+tax-included = Enthält { $tax } { name-of-tax }
 update-total = Summe aktualisieren
 show-total = Summe zeigen
 total-now = Die Summe ist { $price }.

@@ -177,7 +177,12 @@ delivery-costs = Shipping costs { $price } ({ $country })
 delivery-free-from = Shipping costs { $price }, and is free from { $from } ({ $country })
 delivery-up-to = Shipping costs up to { $price } ({ $country })
 delivery-up-to-free-from = Shipping costs up to { $price }, and is free from { $from } ({ $country })
-price-with-tax = Including VAT,
+name-of-tax = { TAX() ->
+    [vat] VAT
+    [gst] GST
+   *[other] tax
+}
+price-with-tax = Including { name-of-tax },
 price-without-tax = Plus tax,
 price-delivery = shipping calculated at checkout
 price-no-delivery = no shipping costs
@@ -342,7 +347,7 @@ link-copy = Copy these products to a new cart
 link-orders = View your orders
 link-products = View all products
 assistant-subtotal = Subtotal
-assistant-total-with-tax = Total, including { $tax } VAT
+assistant-total-with-tax = Total, including { $tax } { name-of-tax }
 assistant-estimate = Estimated total. Shipping and tax depend on the address.
 assistant-cheapest = Cheapest shipping
 assistant-fastest = Fastest shipping
@@ -365,7 +370,7 @@ delivery = Shipping
 delivery-later = Enter your shipping address to see shipping methods and the total.
 free = Free
 tax = Tax
-tax-included = Includes { $tax } VAT
+tax-included = Includes { $tax } { name-of-tax }
 update-total = Update total
 show-total = Calculate total
 total-now = The total is { $price }.

@@ -32,7 +32,8 @@ pub(super) async fn show(
     let usual = || {
         let brand = site.brand();
         let chosen = brand.profile.currencies.get(language.as_str()).copied();
-        chosen.unwrap_or(Currency::EUR)
+        let of_country = brand.business.profile().map(|home| home.currency);
+        chosen.or(of_country).unwrap_or(Currency::EUR)
     };
     let currency: Currency = asked.currency.parse().unwrap_or_else(|_| usual());
     let mut pairs = vec![("currency", currency.as_str())];

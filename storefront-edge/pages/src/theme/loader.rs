@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, path::Path, sync::Arc};
 use anyhow::{Context, anyhow};
 use include_dir::{Dir, include_dir};
 use minijinja::{Environment, Error, ErrorKind, Value};
-use texts::zone::Zone;
+use texts::{country::Profile, zone::Zone};
 
 use super::{images::Images, own_assets::OwnAssets, templates, texts::Phrases};
 use crate::view::Language;
@@ -156,6 +156,12 @@ impl Theme {
     pub(crate) fn set_zone(&self, zone: &Zone) {
         for pages in self.languages.values() {
             pages.phrases.set_zone(zone.clone());
+        }
+    }
+
+    pub(crate) fn set_country(&self, country: Option<&'static Profile>) {
+        for pages in self.languages.values() {
+            pages.phrases.set_country(country);
         }
     }
 

@@ -15,7 +15,7 @@ use texts::html;
 
 use super::{
     address_format::{address_format, postal_lines, regions},
-    assets, carrier,
+    assets,
     images::Images,
     own_assets::OwnAssets,
     swatch::swatch,
@@ -55,7 +55,9 @@ pub(super) fn environment(
         own.url(name)
             .map_err(|why| Error::new(ErrorKind::InvalidOperation, why))
     });
-    environment.add_function("tracking_link", carrier::tracking_link);
+    environment.add_function("tracking_link", |carrier: &str, number: &str| {
+        ::texts::carrier::tracking_link(carrier, number).unwrap_or_default()
+    });
     let texts = Arc::clone(phrases);
     environment.add_filter("money", move |money: Serde<Money>, options: Kwargs| {
         texts.money(*money, &options)

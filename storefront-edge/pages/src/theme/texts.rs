@@ -9,7 +9,7 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentB
 use minijinja::{Error, ErrorKind, Value, value::Kwargs};
 use serde::Serialize;
 use storefront_types::Money;
-use texts::{Formats, zone::Zone};
+use texts::{Formats, country::{Profile, TaxStyle}, zone::Zone};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::view::Language;
@@ -24,7 +24,9 @@ const RIGHT_TO_LEFT: [&str; 10] = ["ar", "dv", "fa", "he", "ks", "ps", "sd", "ug
 /// The texts of one language.
 pub(crate) struct Phrases {
     bundle: FluentBundle<FluentResource>,
-    formats: Arc<Formats>,
+    formats: RwLock<Arc<Formats>>,
+    /// The value of the Fluent function `TAX()`.
+    tax: Arc<RwLock<&'static str>>,
     pub(crate) language: Language,
     /// The language in itself, such as `Deutsch`.
     pub(crate) name: String,
@@ -46,6 +48,14 @@ fn span<'a>(values: &[FluentValue<'a>], _: &FluentArgs<'_>) -> FluentValue<'a> {
     }
 }
 
+fn tax_name(country: Option<&Profile>) -> &'static str {
+    match country.map(|home| home.tax) {
+        None | Some(TaxStyle::Vat) => "vat",
+        Some(TaxStyle::Gst) => "gst",
+        Some(TaxStyle::SalesTax | TaxStyle::ConsumptionTax | TaxStyle::Neutral) => "other",
+    }
+}
+
 impl Phrases {
     /// Texts that the language lacks are in English.
     pub(super) fn new(language: Language, english: &str, texts: &str) -> anyhow::Result<Self> {
@@ -53,6 +63,12 @@ impl Phrases {
         // Marks around inserted values matter only where languages of both directions mix.
         bundle.set_use_isolating(is_right_to_left(language));
         bundle.add_function("SPAN", span)?;
+        let tax = Arc::new(RwLock::new(tax_name(None)));
+        let current = Arc::clone(&tax);
+        bundle.add_function("TAX", move |_, _| {
+            let name: &'static str = *current.read().unwrap_or_else(PoisonError::into_inner);
+            FluentValue::String(name.into())
+        })?;
         let formats = Formats::of(language.as_str());
         for file in [&months(&formats), english, texts] {
             let resource = FluentResource::try_new(file.to_owned()).map_err(|(_, errors)| {
@@ -77,7 +93,8 @@ impl Phrases {
         };
         let mut phrases = Self {
             bundle,
-            formats,
+            formats: RwLock::new(formats),
+            tax,
             language,
             name: String::new(),
             countries,
@@ -89,6 +106,16 @@ impl Phrases {
 
     pub(crate) fn set_zone(&self, zone: Zone) {
         *self.zone.write().unwrap_or_else(PoisonError::into_inner) = zone;
+    }
+
+    pub(crate) fn set_country(&self, country: Option<&Profile>) {
+        let formats = Formats::in_country(self.language.as_str(), country);
+        *self.formats.write().unwrap_or_else(PoisonError::into_inner) = formats;
+        *self.tax.write().unwrap_or_else(PoisonError::into_inner) = tax_name(country);
+    }
+
+    fn formats(&self) -> Arc<Formats> {
+        Arc::clone(&self.formats.read().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// The value of the attribute `dir`.
@@ -143,12 +170,12 @@ impl Phrases {
         let is_short = options.get::<Option<bool>>("short")?.unwrap_or_default();
         if !self.bundle.has_message("money") {
             return Ok(match is_short {
-                true => self.formats.short_money(money),
-                false => self.formats.money(money),
+                true => self.formats().short_money(money),
+                false => self.formats().money(money),
             });
         }
         let mut args = FluentArgs::new();
-        args.set("amount", self.formats.number(money, is_short));
+        args.set("amount", self.formats().number(money, is_short));
         args.set(
             "currency",
             FluentValue::from(money.currency().as_str().to_owned()),
@@ -174,9 +201,9 @@ impl Phrases {
         let key = if with_time { "date-time" } else { "date" };
         if !self.bundle.has_message(key) {
             return Ok(match with_time {
-                true if zone == Zone::utc() => self.formats.minute(at),
-                true => self.formats.clock(at),
-                false => self.formats.day(at),
+                true if zone == Zone::utc() => self.formats().minute(at),
+                true => self.formats().clock(at),
+                false => self.formats().day(at),
             });
         }
         let mut args = FluentArgs::new();
@@ -234,6 +261,21 @@ mod tests {
         let with_time = Kwargs::from_iter([("time", Value::from(true))]);
         let minute = english.date("2026-12-16T23:30:00Z", &with_time).unwrap();
         assert!(minute.contains("12:30"), "{minute}");
+    }
+
+    #[test]
+    fn the_country_names_the_tax_and_writes_amounts_and_dates() {
+        let english = phrases("en", "");
+        let tax = || english.format("price-with-tax", &FluentArgs::new()).unwrap();
+        assert_eq!(tax(), "Including VAT,");
+        let home = Profile::of("AU".parse().unwrap());
+        english.set_country(Some(home));
+        assert_eq!(tax(), "Including GST,");
+        let none = Kwargs::from_iter::<[(&str, Value); 0]>([]);
+        let price = Money::new(1_995, home.currency);
+        assert_eq!(english.money(price, &none).unwrap(), "$19.95");
+        let date = english.date("2026-12-16T12:00:00Z", &none).unwrap();
+        assert_eq!(date, "16 Dec 2026");
     }
 
     #[test]
