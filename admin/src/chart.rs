@@ -6,7 +6,7 @@ use storefront_types::{Currency, Money};
 use texts::zone::Zone;
 use time::{Date, Duration};
 
-use crate::{i18n::t, language::formats, period::Days, view::money};
+use crate::{country::dates, i18n::t, period::Days, view::money};
 
 /// `orders` returns no longer lists.
 const MAX_BARS: usize = 1_200;
@@ -85,7 +85,7 @@ fn position(day: Date, first: Date, by: &str) -> Option<usize> {
 }
 
 fn name(day: Date) -> String {
-    formats().day(day.midnight().assume_utc())
+    dates().day(day.midnight().assume_utc())
 }
 
 /// Converts two answers of `/admin/v1/sales`, for a period and for the time before it. `by` is

@@ -14,7 +14,7 @@ use storefront_types::{Currency, Money, Page, Sku};
 use texts::zone::Zone;
 use time::{Duration, OffsetDateTime};
 
-use crate::{i18n::t, language::formats};
+use crate::{country::dates, i18n::t, language::formats};
 
 /// A sentence counts further names.
 const MAX_NAMES: usize = 3;
@@ -191,13 +191,13 @@ fn period(conditions: &Conditions, now: OffsetDateTime, zone: &Zone) -> Option<S
 /// The day as people say it, or the date and the time.
 fn written(at: OffsetDateTime, is_whole_day: bool, now: OffsetDateTime) -> String {
     if !is_whole_day {
-        return formats().clock(at);
+        return dates().clock(at);
     }
     match (at.date() - now.date()).whole_days() {
         0 => t!("says-today"),
         1 => t!("says-tomorrow"),
         2..=6 => t!(&format!("weekday-{}", at.weekday().number_from_monday())),
-        _ => formats().day(at),
+        _ => dates().day(at),
     }
 }
 

@@ -6,6 +6,7 @@ use serde_json::{Value, json};
 use storefront_types::Currency;
 use texts::{
     code,
+    country::WeightUnit,
     number::{self, NumberError, Separators},
     term::{self, UnknownTerm},
     zone::{UnknownZone, Zone},
@@ -20,6 +21,7 @@ use crate::{
     i18n::t,
     language::{Language, with_decimal_sign},
     reason,
+    weight::{self, WeightError},
 };
 
 /// A value of the type, or what the person can do about the text.
@@ -93,20 +95,12 @@ fn whole(text: &str) -> Read {
         .map_err(not_read)
 }
 
-/// Grams, or kilograms with their unit: `1.5 kg`.
-fn grams(text: &str) -> Read {
-    let lower = text.to_lowercase();
-    if let Some(kilograms) = lower.strip_suffix("kg") {
-        let kilograms = number::decimal(kilograms, "", separators());
-        let kilograms = kilograms.map_err(not_read)?;
-        let (whole, fraction) = kilograms.split_once('.').unwrap_or((&kilograms, ""));
-        let grams = format!("{whole}{fraction:0<3}").parse::<i64>().ok();
-        return grams
-            .filter(|_| fraction.len() <= 3)
-            .map(|grams| json!(grams))
-            .ok_or_else(|| t!("typed-grams"));
+fn grams(text: &str, unit: WeightUnit) -> Read {
+    match weight::grams(text, unit, separators()) {
+        Ok(grams) => Ok(json!(grams)),
+        Err(WeightError::Number(error)) => Err(not_read(error)),
+        Err(WeightError::NoWeight) => Err(t!("typed-grams")),
     }
-    whole(lower.trim_end_matches('g').trim_end())
 }
 
 /// Each unit of contents, the catalog's unit for it, and the decimal places between the two.
@@ -246,7 +240,8 @@ pub(crate) fn value(kind: &str, text: &str, currency: Option<Currency>) -> Read 
         "number" => whole(text),
         "rich" if text.len() > description::MAX_BYTES => Err(t!("typed-long-text")),
         "rich" => Ok(json!(description::html(text))),
-        "grams" => grams(text),
+        "grams" => grams(text, WeightUnit::Gram),
+        "ounces" => grams(text, WeightUnit::Ounce),
         "contents" => contents(text),
         "image" => Ok(image(text)),
         "money" => money(text, currency).map(|amount| json!(amount)),
@@ -349,7 +344,7 @@ mod tests {
             ("grams", "1.5 kg", Some(json!(1_500))),
             ("grams", "1.250", Some(json!(1_250))),
             ("grams", "1.250 kg", None),
-            ("grams", "0.0005 kg", None),
+            ("grams", "0.0004 kg", None),
             ("range", "2 \u{2013} 4", Some(json!({"from": 2, "to": 4}))),
             ("range", "3", Some(json!({"from": 3, "to": 3}))),
             ("range", "soon", None),

@@ -11,6 +11,7 @@ mod assets;
 mod chart;
 mod config;
 mod cookie;
+mod country;
 mod description;
 mod discount;
 mod drill_report;
@@ -55,6 +56,7 @@ mod shopify_upload;
 mod templates;
 mod variants;
 mod view;
+mod weight;
 
 use std::sync::Arc;
 

@@ -34,6 +34,7 @@ use self::{
 
 use crate::{
     cookie,
+    country::COUNTRY,
     forward::Services,
     openapi, period,
     reader::{Home, ReadError, Reader},
@@ -172,7 +173,8 @@ async fn load(
         optional: &optional,
         zone: &home.zone,
     };
-    variables.extend(sources.variables(page.path).await?);
+    let derived = COUNTRY.scope(home.country, sources.variables(page.path));
+    variables.extend(derived.await?);
     Ok((variables, home))
 }
 

@@ -32,6 +32,7 @@ templates! {
     "accounting.html", "assistants.html", "balance.html", "base.html", "billing.html", "bookings.html",
     "brand_images.html", "theme.html", "front_end.html", "redirects.html", "redirects_report.html",
     "business.html", "card_totals.html", "categories.html", "changes.html", "colleague.html", "contract_texts.html",
+    "country.html",
     "personal_data.html", "subscribers.html",
     "customer.html", "customers.html", "deliveries.html", "delivery.html", "discount.html",
     "discounts.html", "gift_card.html", "gift_cards.html", "goods.html", "guests.html", "home.html",

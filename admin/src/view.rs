@@ -1,9 +1,6 @@
 //! Filters and functions of the templates.
 
-use std::{
-    cell::{Cell, RefCell},
-    sync::LazyLock,
-};
+use std::{cell::RefCell, sync::LazyLock};
 
 use catalog_api::Supply;
 use inventory_api::Stock;
@@ -21,7 +18,9 @@ use texts::{
 use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
 
 use crate::{
-    availability, i18n,
+    availability,
+    country::{COUNTRY, dates},
+    i18n,
     label::label,
     language::{Language, formats, with_decimal_sign},
     reason, strict,
@@ -56,9 +55,6 @@ thread_local! {
     /// The time zone of the shop, while this thread renders a page. Macros do not see the values of
     /// their page.
     static ZONE: RefCell<Zone> = RefCell::default();
-
-    /// The country of the shop, likewise.
-    static COUNTRY: Cell<Option<&'static Profile>> = const { Cell::new(None) };
 
     /// The seller for whom this thread renders a page.
     static SELLER: RefCell<Option<SellerId>> = const { RefCell::new(None) };
@@ -116,10 +112,7 @@ pub(crate) fn in_zone<T>(zone: &Zone, render: impl FnOnce() -> T) -> T {
 
 /// Renders a page with the units, carriers and dates of a country.
 pub(crate) fn in_country<T>(country: Option<&'static Profile>, render: impl FnOnce() -> T) -> T {
-    COUNTRY.set(country);
-    let rendered = render();
-    COUNTRY.set(None);
-    rendered
+    COUNTRY.sync_scope(country, render)
 }
 
 /// The time on the clocks of the shop.
@@ -133,7 +126,7 @@ fn when(at: &str) -> Value {
     let Some(time) = clock(at) else {
         return Value::from("");
     };
-    let text = formats().clock(time);
+    let text = dates().clock(time);
     let [at, text] = [at, &text].map(minijinja::HtmlEscape);
     Value::from_safe_string(format!("<time datetime=\"{at}\">{text}</time>"))
 }
@@ -143,7 +136,7 @@ fn day(at: &str) -> String {
     let plain = time::Date::parse(at, format_description!("[year]-[month]-[day]"));
     clock(at)
         .or(plain.ok().map(|day| day.midnight().assume_utc()))
-        .map(|time| formats().day(time))
+        .map(|time| dates().day(time))
         .unwrap_or_default()
 }
 
@@ -255,7 +248,7 @@ pub(crate) fn environment() -> Environment<'static> {
             .is_some_and(Supply::is_digital)
     });
     pages.add_function("zones", zones);
-    pages.add_function("shop_country", || Value::from(Serde(COUNTRY.get())));
+    crate::country::add_to(&mut pages);
     pages.add_function("eu_countries", eu_countries);
     pages.add_function("all_countries", all_countries);
     pages.add_function("all_currencies", all_currencies);

@@ -248,10 +248,10 @@ settings-countries-none-all = Länder (leer: alle)
 settings-add-countries = Länder hinzufügen
 settings-whole-eu = Alle Länder der Europäischen Union
 settings-for-orders-from = Ab Bestellwert
-settings-up-to-grams = Bis Gewicht in Gramm
+settings-up-to-weight = Bis Gewicht ({ $unit })
 settings-price = Preis { $number }
 settings-price-for-orders-from = Preis { $number }, ab Bestellwert
-settings-price-up-to-grams = Preis { $number }, bis Gewicht in Gramm
+settings-price-up-to-weight = Preis { $number }, bis Gewicht ({ $unit })
 settings-delete-method = Versandart löschen …
 settings-shoppers-can-no-longer = Kunden können sie nicht mehr wählen.
 
@@ -343,4 +343,5 @@ logged-order_limit = die Höchstmenge
 
 ## Rules for consumers
 
+settings-eu-law = Verbraucherrecht der EU
 settings-eu-rules = EU: Widerruf binnen 14 Tagen, Ermäßigungen vom niedrigsten Preis der letzten 30 Tage

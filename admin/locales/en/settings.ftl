@@ -248,10 +248,10 @@ settings-countries-none-all = Countries (leave empty for all)
 settings-add-countries = Add countries
 settings-whole-eu = All countries of the European Union
 settings-for-orders-from = Minimum order amount
-settings-up-to-grams = Maximum weight (g)
+settings-up-to-weight = Maximum weight ({ $unit })
 settings-price = Price { $number }
 settings-price-for-orders-from = Price { $number }, minimum order amount
-settings-price-up-to-grams = Price { $number }, maximum weight (g)
+settings-price-up-to-weight = Price { $number }, maximum weight ({ $unit })
 settings-delete-method = Delete method…
 settings-shoppers-can-no-longer = Customers can no longer choose it.
 
@@ -343,4 +343,5 @@ logged-order_limit = order limit
 
 ## Rules for consumers
 
+settings-eu-law = EU consumer law
 settings-eu-rules = EU: withdrawal within 14 days, reductions from the lowest price of 30 days

@@ -445,7 +445,7 @@ pub(crate) const ALL: &[Page] = &[
         &[("profile", "shop")],
     ),
     page("/settings/front-end", "front_end.html", Some("shop"), &[]),
-    page("/settings/business", "business.html", Some("business"), &[]),
+    page("/settings/business", "business.html", Some("business"), &[MARKETS, ("taxes", "taxes?limit=200"), ("published", "products?state=published&limit=50")]),
     page(
         "/settings/assistants",
         "assistants.html",
@@ -496,7 +496,7 @@ pub(crate) const ALL: &[Page] = &[
         "/settings/messages",
         "message_texts.html",
         Some("templates"),
-        &[MAIL_SERVER],
+        &[MAIL_SERVER, MARKETS],
     ),
     page("/settings/webhooks", "webhooks.html", Some("webhooks"), &[]),
     page("/settings/webhooks/new", "webhook.html", None, &[]),

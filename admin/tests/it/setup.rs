@@ -39,7 +39,7 @@ async fn the_checklist_follows_the_state_of_the_shop() {
     .await;
     let html = shop.open("/").await;
     for part in [
-        "0 of 8 done",
+        "0 of 9 done",
         "without paying: default, us",
         "no tax rate: United States.",
         "href=\"/settings/markets/default\"",
@@ -52,7 +52,8 @@ async fn the_checklist_follows_the_state_of_the_shop() {
     let page = json!({"title": {"en": "Title"}, "text": {"en": "Text"}});
     let pages = json!({"terms": page, "privacy": page, "returns": page});
     let market = json!({"id": "us", "default_country": "US", "ways_to_pay": {"bank_transfer": {"is_on": true}}});
-    let steps: [(&str, &str, Value); 8] = [
+    let steps: [(&str, &str, Value); 9] = [
+        ("country", "GET business", json!({"name": "", "address": "", "country": "GB", "zone": "Europe/London"})),
         (
             "brand",
             "GET shop",
@@ -61,7 +62,7 @@ async fn the_checklist_follows_the_state_of_the_shop() {
         (
             "business",
             "GET business",
-            json!({"name": "Bean Ltd", "address": "1 Main St"}),
+            json!({"name": "Bean Ltd", "address": "1 Main St", "email": "hello@shop.example", "country": "GB"}),
         ),
         ("product", "GET products", json!({"items": [{"id": "7"}]})),
         ("payment", "GET markets", json!({"items": [market]})),

@@ -7,7 +7,7 @@ use std::{
 };
 
 /// Words that are the same in every language: names, units, examples and parts of addresses.
-const SAME: &str = "DHL DPD UPS FedEx Royal Mail PDF SMS ms EUR DE AT LU de main reduced \
+const SAME: &str = "PDF SMS ms EUR DE AT LU de main reduced \
     products pages category garden invitation secret https accounting example events XQ";
 
 /// The name and the content of each file in a folder of this crate.
