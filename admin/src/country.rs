@@ -45,7 +45,9 @@ fn shown_weight(grams: Option<u32>) -> String {
     match (grams, weight_unit()) {
         (None, _) => String::new(),
         (Some(grams), WeightUnit::Gram) => grams.to_string(),
-        (Some(grams), WeightUnit::Ounce) => format!("{} oz", with_decimal_sign(&weight::ounces(grams))),
+        (Some(grams), WeightUnit::Ounce) => {
+            format!("{} oz", with_decimal_sign(&weight::ounces(grams)))
+        }
     }
 }
 
@@ -58,10 +60,14 @@ pub(crate) fn add_to(pages: &mut Environment<'static>) {
         current().is_none_or(|home| ConsumerRules::of(home.code) == ConsumerRules::Eu)
     });
     pages.add_test("eu_law", |country: &str| {
-        country.parse().is_ok_and(|country| ConsumerRules::of(country) == ConsumerRules::Eu)
+        country
+            .parse()
+            .is_ok_and(|country| ConsumerRules::of(country) == ConsumerRules::Eu)
     });
     pages.add_function("carriers", carriers);
-    pages.add_function("default_carrier", || carriers().first().copied().unwrap_or_default());
+    pages.add_function("default_carrier", || {
+        carriers().first().copied().unwrap_or_default()
+    });
     pages.add_function("weight_unit", || Value::from(Serde(weight_unit())));
     pages.add_function("weight_type", || match weight_unit() {
         WeightUnit::Gram => "grams",

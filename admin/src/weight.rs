@@ -28,7 +28,11 @@ fn rounded(grams: f64) -> Option<u32> {
 }
 
 /// Reads `450`, `1.5 kg`, `12 oz` or `1 lb 4 oz`. A number without a unit has `unit`.
-pub(crate) fn grams(text: &str, unit: WeightUnit, separators: Separators) -> Result<u32, WeightError> {
+pub(crate) fn grams(
+    text: &str,
+    unit: WeightUnit,
+    separators: Separators,
+) -> Result<u32, WeightError> {
     let text = text.to_lowercase();
     let mut rest = text.trim();
     let mut sum = 0.0;
@@ -49,8 +53,15 @@ pub(crate) fn grams(text: &str, unit: WeightUnit, separators: Separators) -> Res
             _ => number::decimal(amount.trim(), "", separators),
         };
         let amount = amount.map_err(WeightError::Number)?.parse::<f64>().ok();
-        sum += factor * amount.filter(|amount| *amount >= 0.0).ok_or(WeightError::NoWeight)?;
-        rest = next.strip_prefix('.').filter(|end| end.is_empty()).unwrap_or(next).trim_start();
+        sum += factor
+            * amount
+                .filter(|amount| *amount >= 0.0)
+                .ok_or(WeightError::NoWeight)?;
+        rest = next
+            .strip_prefix('.')
+            .filter(|end| end.is_empty())
+            .unwrap_or(next)
+            .trim_start();
         is_first = false;
     }
     let grams = rounded(sum).filter(|grams| *grams > 0 || sum <= 0.0);
@@ -65,7 +76,10 @@ pub(crate) fn ounces(grams: u32) -> String {
         let read = text.parse::<f64>().ok();
         read.and_then(|ounces| rounded(ounces * GRAMS_PER_OUNCE)) == Some(grams)
     };
-    (0..2).map(written).find(is_same).unwrap_or_else(|| written(2))
+    (0..2)
+        .map(written)
+        .find(is_same)
+        .unwrap_or_else(|| written(2))
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ from typing import Any
 from lab import STATE, WORLD, Failure, Machine, eventually, expect
 from world import BROWSER_ROOT
 
-ADDRESS = {"name": "Ada", "line1": "Main St 1", "city": "Berlin", "postal_code": "10115", "country": "DE"}
+ADDRESS = {"name": "Ada", "line1": "1 Main St", "city": "Austin", "region": "TX", "postal_code": "78701", "country": "US"}
 SKU = "COFFEE"
 API_KEY = "shopkey_" + "5" * 64
 TIMEOUT_S = 30

@@ -705,7 +705,9 @@ impl Letter {
             at: OffsetDateTime::UNIX_EPOCH,
         });
         let currency = texts.country.map_or(Currency::EUR, |home| home.currency);
-        let carrier = texts.country.and_then(|home| home.carriers.first().copied());
+        let carrier = texts
+            .country
+            .and_then(|home| home.carriers.first().copied());
         let order = OrderSummary {
             number: "7K2M9-4XQ0D".to_owned(),
             status,
@@ -718,11 +720,13 @@ impl Letter {
             due: None,
             receipt: Receipt::sample(currency),
             credit: Receipt::default(),
-            tracking: matches!(kind, Kind::Shipped | Kind::Tracked)
-                .then(|| (carrier.unwrap_or("DHL").to_owned(), "JD014600003".to_owned())),
-            refund: Vec::from_iter(
-                has_refund.then_some(("refund", Money::new(1_999, currency))),
-            ),
+            tracking: matches!(kind, Kind::Shipped | Kind::Tracked).then(|| {
+                (
+                    carrier.unwrap_or("DHL").to_owned(),
+                    "JD014600003".to_owned(),
+                )
+            }),
+            refund: Vec::from_iter(has_refund.then_some(("refund", Money::new(1_999, currency)))),
             link: Some("https://shop.example/orders/1/track?token=sample".to_owned()),
             withdrawal,
             zone: None,

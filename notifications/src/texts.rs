@@ -1,6 +1,9 @@
 //! Every text that a person reads: from the Fluent files in `locales/`, or from the merchant.
 
-use std::{collections::BTreeMap, sync::{Arc, LazyLock}};
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, LazyLock},
+};
 
 use ::texts::{Formats, country::Profile, zone::Zone};
 use fluent_bundle::{FluentArgs, FluentResource, concurrent::FluentBundle};

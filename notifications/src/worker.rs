@@ -74,7 +74,13 @@ impl<'a> jobs::Queue for Messages<'a> {
         let mut items = Vec::with_capacity(claimed.len());
         while !claimed.is_empty() {
             let messages = Vec::from_iter(claimed.drain(..claimed.len().min(BATCH_SIZE)));
-            let batch = Arc::new(Batch::new(&queue.sql, orders, business, &messages, *lease / 4));
+            let batch = Arc::new(Batch::new(
+                &queue.sql,
+                orders,
+                business,
+                &messages,
+                *lease / 4,
+            ));
             let item = |message: Claimed| (message.party, (message, batch.clone()));
             items.extend(messages.into_iter().map(item));
         }

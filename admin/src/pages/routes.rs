@@ -445,7 +445,16 @@ pub(crate) const ALL: &[Page] = &[
         &[("profile", "shop")],
     ),
     page("/settings/front-end", "front_end.html", Some("shop"), &[]),
-    page("/settings/business", "business.html", Some("business"), &[MARKETS, ("taxes", "taxes?limit=200"), ("published", "products?state=published&limit=50")]),
+    page(
+        "/settings/business",
+        "business.html",
+        Some("business"),
+        &[
+            MARKETS,
+            ("taxes", "taxes?limit=200"),
+            ("published", "products?state=published&limit=50"),
+        ],
+    ),
     page(
         "/settings/assistants",
         "assistants.html",

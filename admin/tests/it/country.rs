@@ -14,7 +14,9 @@ async fn the_checklist_asks_for_the_country_and_the_business_lists_what_does_not
         ("GET taxes", 200, taxes),
     ])
     .await;
-    let saved = shop.submit("/", "/do/business", &[("country:country", "US")]).await;
+    let saved = shop
+        .submit("/", "/do/business", &[("country:country", "US")])
+        .await;
     assert_eq!(saved.location(), "/settings/business?done=saved", "{saved}");
     assert_eq!(shop.got("PATCH business"), Some(json!({"country": "US"})));
 
@@ -31,7 +33,10 @@ async fn the_checklist_asks_for_the_country_and_the_business_lists_what_does_not
     }
     let typed = [("time_zone", "America/Chicago")];
     shop.submit("/", "/do/business", &typed).await;
-    assert_eq!(shop.got("PATCH business").unwrap()["time_zone"], "America/Chicago");
+    assert_eq!(
+        shop.got("PATCH business").unwrap()["time_zone"],
+        "America/Chicago"
+    );
 }
 
 #[tokio::test]
@@ -45,7 +50,8 @@ async fn a_us_shop_types_ounces_and_pounds() {
     .await;
     let page = shop.open("/settings/shipping/ground").await;
     page.has("value=\"11.75 oz\"");
-    let saved = |shop: &Shop| shop.got("PATCH shipping/ground").unwrap()["rates"][0]["up_to_g"].clone();
+    let saved =
+        |shop: &Shop| shop.got("PATCH shipping/ground").unwrap()["rates"][0]["up_to_g"].clone();
     shop.submit_on(&page, "/do/shipping/ground", &[]).await;
     assert_eq!(saved(&shop), 333);
     for (typed, grams) in [("12", 340), ("1.5 lb", 680), ("2 kg", 2_000)] {

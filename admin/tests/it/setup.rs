@@ -53,7 +53,11 @@ async fn the_checklist_follows_the_state_of_the_shop() {
     let pages = json!({"terms": page, "privacy": page, "returns": page});
     let market = json!({"id": "us", "default_country": "US", "ways_to_pay": {"bank_transfer": {"is_on": true}}});
     let steps: [(&str, &str, Value); 9] = [
-        ("country", "GET business", json!({"name": "", "address": "", "country": "GB", "zone": "Europe/London"})),
+        (
+            "country",
+            "GET business",
+            json!({"name": "", "address": "", "country": "GB", "zone": "Europe/London"}),
+        ),
         (
             "brand",
             "GET shop",

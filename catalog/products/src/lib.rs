@@ -12,6 +12,7 @@ pub mod leadership;
 pub mod option_translations;
 pub mod output;
 pub mod own_fields;
+mod presets;
 pub mod price_history;
 pub mod price_rules;
 pub mod record;

@@ -12,7 +12,7 @@ use texts::zone::Zone;
 use time::{Date, OffsetDateTime};
 use tokio::sync::Mutex;
 
-use crate::{leadership::Leadership, store::PRICE_RULES};
+use crate::{leadership::Leadership, presets, store::PRICE_RULES};
 
 /// Pages follow a sale or a market within two seconds. `orders` takes up to one of them to read it.
 const INTERVAL: Duration = Duration::from_millis(500);
@@ -75,11 +75,17 @@ async fn update(
         return Ok(());
     }
     *stored = None;
-    if read_with_business(&mut *pool.acquire().await?).await? == rules {
+    let before = read_with_business(&mut *pool.acquire().await?).await?;
+    if before == rules {
         *stored = known;
         return Ok(());
     }
     let mut sql = pool.begin().await?;
+    if let Some(country) = rules.presets_of
+        && rules.presets_of != before.presets_of
+    {
+        presets::apply(&mut sql, before.presets_of, country).await?;
+    }
     let upsert = "insert into search_setting (name, content) values ($1, $2)
          on conflict (name) do update set content = $2, version = search_setting.version + 1";
     sqlx::query(upsert)

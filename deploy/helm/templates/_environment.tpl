@@ -37,6 +37,9 @@ ORDERS: {{ include "storefront.addresses" (list . "orders" 8000) }}
 CATALOG: {{ include "storefront.addresses" (list . "catalog" 8000) }}
 TOKEN_KEYS_FILE: /secrets/token-keys/token-keys.json
 SHOP_URL: {{ .Values.shop.url }}
+{{- with .Values.shop.country }}
+SHOP_COUNTRY: {{ quote . }}
+{{- end }}
 {{- if eq (.Values.payments).provider "stripe" }}
 PAYMENTS: stripe
 PAYMENT_KEY_FILE: /secrets/{{ .Values.payments.secret }}/key

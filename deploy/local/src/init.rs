@@ -10,10 +10,11 @@ use std::{
 use anyhow::{Context, bail};
 use clap::Args;
 use deploy_api::installation::{home, launcher};
+use storefront_types::Country;
 
 use crate::{
     packaged,
-    settings::{TEMPLATE, origin, quote},
+    settings::{TEMPLATE, country, origin, quote},
     show::say,
 };
 
@@ -22,6 +23,9 @@ pub(crate) struct Init {
     /// Name of the shop
     #[arg(long)]
     shop_name: Option<String>,
+    /// Country of the business, such as US. It presets currency, time zone, market and tax rates
+    #[arg(long, value_parser = country)]
+    country: Option<Country>,
     /// Domain of the shop, such as shop.example. The dashboard gets admin.shop.example
     #[arg(long)]
     domain: Option<String>,
@@ -89,6 +93,10 @@ impl Init {
             .replace("{shop_url}", &shop_url)
             .replace("{admin_url}", &admin_url)
             .replace("{mail_from}", &mail_from)
+            .replace(
+                "{country}",
+                self.country.as_ref().map_or("", Country::as_str),
+            )
             .replace("{backups}", backups)
             .replace("{name}", &name))
     }

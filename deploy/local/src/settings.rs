@@ -15,11 +15,12 @@ use std::{
 
 use lettre::message::Mailbox;
 use storefront_tls::PublicTls;
+use storefront_types::Country;
 
 use file::File;
 pub(crate) use file::{Mistakes, quote};
 pub(crate) use machines::PublicAddress;
-pub(crate) use values::{Origin, origin};
+pub(crate) use values::{Origin, country, origin};
 
 pub(crate) const TEMPLATE: &str = include_str!("../assets/shop.env");
 
@@ -58,6 +59,7 @@ pub(crate) struct Settings {
     pub(crate) path: PathBuf,
     lines: BTreeMap<String, usize>,
     name: String,
+    country: Option<Country>,
     pub(crate) shop: Origin,
     pub(crate) admin: Origin,
     pub(crate) https: Https,
@@ -266,6 +268,7 @@ impl Settings {
     fn take(file: &mut File, path: &Path, platform: Platform) -> Option<Self> {
         let folder = path.parent().unwrap_or(path);
         let name = file.required("SHOP_NAME", |name| Ok(name.to_owned()));
+        let country = file.optional("SHOP_COUNTRY", values::country);
         let shop = file.required("SHOP_URL", values::origin);
         let admin = file.required("ADMIN_URL", values::origin);
         let https = https(file, folder, shop.as_ref(), platform != Platform::JoinFile);
@@ -312,6 +315,7 @@ impl Settings {
             path: path.to_owned(),
             lines: file.lines.clone(),
             name: name?,
+            country,
             shop: shop?,
             admin: admin?,
             https: https?,
@@ -373,6 +377,7 @@ mod tests {
             ("hunter2", "write NAME=value"),
             ("TLS_KEY=k", "TLS_KEY has no effect with HTTPS=acme"),
             ("STRIPE_SECRET_KEY=sk_1", "STRIPE_SECRET_KEY has no effect"),
+            ("SHOP_COUNTRY=Atlantis", "SHOP_COUNTRY must be a country"),
             ("BACKUP_KEEP=0", "BACKUP_KEEP must be a number"),
             (
                 "BACKUP_AGE_KEY=AGE-SECRET-KEY-1",

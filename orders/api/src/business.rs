@@ -127,10 +127,18 @@ pub struct PriceRulesWithBusiness {
     pub rules: PriceRules,
     #[serde(default)]
     pub business: PublicBusiness,
+    /// The country whose markets the shop got as a new shop. The catalog then presets its language
+    /// and currency.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub presets_of: Option<Country>,
 }
 
 impl PriceRulesWithBusiness {
     pub fn new(rules: PriceRules, business: PublicBusiness) -> Self {
-        Self { rules, business }
+        Self {
+            rules,
+            business,
+            presets_of: None,
+        }
     }
 }

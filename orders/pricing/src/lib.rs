@@ -18,6 +18,7 @@ mod local_rates;
 mod minimum_charge;
 mod names;
 mod payment_method;
+mod presets;
 mod priced;
 mod quote;
 mod rates;

@@ -20,6 +20,8 @@ use storefront_service::{
 use storefront_types::{Country, FieldError};
 use texts::{Email, PhoneNumber, clean, country::Profile, zone::Zone};
 
+use crate::presets;
+
 /// A change counts everywhere after this time.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -35,7 +37,7 @@ const MAX_PHONE: usize = 40;
 /// The market that sells where no other one does is the default one.
 const READ: &str = "
     select (select version from business) as version, (select value from business) as value,
-        (select value from business_details) as details,
+        (select value from business_details) as details, (select presets_of from business_details) as presets_of,
         (select value ->> 'default_country' from setting where kind = 'market'
          order by value ->> 'countries' <> '[]', value ->> 'currency' is not null, id limit 1) as country";
 
@@ -44,6 +46,8 @@ const READ: &str = "
 pub struct Known {
     pub business: Business,
     pub details: BusinessDetails,
+    /// The country whose presets the shop got.
+    pub(crate) presets_of: Option<Country>,
     /// 0 until staff save it for the first time.
     pub version: i64,
     /// The time zone of the shop.
@@ -80,6 +84,7 @@ impl BusinessStore {
         let known = Known {
             business: default.clone(),
             details: BusinessDetails::default(),
+            presets_of: None,
             version: 0,
             zone: Zone::utc(),
             country: String::new(),
@@ -127,6 +132,7 @@ impl BusinessStore {
         let business = stored.map_or_else(|| (*self.default).clone(), |stored| stored.0);
         let details: Option<Json<BusinessDetails>> = row.try_get("details")?;
         let details = details.map(|details| details.0).unwrap_or_default();
+        let presets_of: Option<String> = row.try_get("presets_of")?;
         let of_market: Option<String> = row.try_get("country")?;
         let own = details.country.map(|country| country.to_string());
         let country = own.or(of_market).unwrap_or_default();
@@ -143,6 +149,7 @@ impl BusinessStore {
             version: row.try_get::<Option<i64>, _>("version")?.unwrap_or(0),
             business,
             details,
+            presets_of: presets_of.and_then(|code| code.parse().ok()),
         };
         let mut last = self.known.write().unwrap_or_else(PoisonError::into_inner);
         *last = Arc::new(known.clone());
@@ -183,6 +190,11 @@ impl BusinessStore {
                 .bind(Json(details))
                 .execute(&mut *transaction)
                 .await?;
+                if let Some(country) = details.country
+                    && details.country != before.details.country
+                {
+                    presets::apply(&mut transaction, country).await?;
+                }
                 let from = Some((before.version, &old));
                 audit::record_change(&mut transaction, OBJECT, from, Some((version, &new))).await?;
             }
@@ -197,14 +209,29 @@ impl BusinessStore {
         self.conflict(before.version, now.version).await
     }
 
-    /// Names the country of a business that has none.
+    /// Names the country of a business that has none. A new shop also gets its presets.
     pub async fn add_country(&self, country: Country) -> Result<(), DatabaseError> {
+        if self.read().await?.details.country.is_some() {
+            return Ok(());
+        }
         let add = sqlx::query(
             "insert into business_details (value) values (jsonb_build_object('country', $1::text))
              on conflict (is_only) do update set value = business_details.value || excluded.value
              where business_details.value ->> 'country' is null",
         );
-        within(add.bind(country.as_str()).execute(&self.sql)).await?;
+        let added = within(async {
+            let mut sql = self.sql.acquire().await?;
+            let mut transaction = sql.begin().await?;
+            let added = add
+                .bind(country.as_str())
+                .execute(&mut *transaction)
+                .await?;
+            if added.rows_affected() > 0 {
+                presets::apply(&mut transaction, country).await?;
+            }
+            transaction.commit().await
+        });
+        added.await?;
         self.read().await.map(drop)
     }
 

@@ -5,6 +5,7 @@ mod app;
 mod assistants;
 mod business;
 mod jobs;
+mod presets;
 mod quote_hook;
 mod routes;
 mod store;

@@ -11,6 +11,7 @@ mod cart_keys;
 mod catching_up;
 mod check_inventory;
 mod commands;
+mod country;
 mod coupon_limits;
 mod currencies;
 mod customer_discounts;

@@ -9,6 +9,7 @@ use std::{
 
 use lettre::message::Mailbox;
 use storefront_smtp::SmtpUrl;
+use storefront_types::Country;
 use url::{Host, Url};
 
 /// `orders` refuses shorter webhook secrets. Those of Stripe, and its keys, have more than 30.
@@ -22,6 +23,11 @@ pub(crate) struct Origin {
     /// In ASCII.
     pub(crate) domain: String,
     pub(crate) port: u16,
+}
+
+pub(crate) fn country(text: &str) -> Result<Country, String> {
+    texts::term::country(text)
+        .map_err(|error| format!("must be a country, such as US or GB: {}", error.message()))
 }
 
 pub(crate) fn origin(text: &str) -> Result<Origin, String> {

@@ -56,6 +56,10 @@ impl Settings {
             ("PUBLIC_URL", self.shop.url.clone()),
             ("ADMIN_URL", self.admin.url.clone()),
         ];
+        variables.extend(
+            self.country
+                .map(|country| ("SHOP_COUNTRY", country.to_string())),
+        );
         let proxies = |own: &str| match &self.trusted_proxies {
             Some(more) => ("TRUSTED_PROXIES", format!("{own},{more}")),
             None => ("TRUSTED_PROXIES", own.to_owned()),

@@ -1,6 +1,7 @@
 //! Tests that start a shop of their own. They run one at a time, after the shared shop has stopped.
 
 mod audit;
+mod country;
 mod encrypted;
 mod harmless;
 mod installed;

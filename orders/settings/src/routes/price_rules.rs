@@ -21,7 +21,8 @@ pub(crate) async fn price_rules(State(app): State<Arc<App>>) -> Answer {
         sales: settings.sales(time::OffsetDateTime::now_utc()),
         ..settings.price_rules()
     };
-    let rules = PriceRulesWithBusiness::new(rules, known.public());
+    let mut rules = PriceRulesWithBusiness::new(rules, known.public());
+    rules.presets_of = known.presets_of;
     Ok(private(StatusCode::OK, &rules))
 }
 

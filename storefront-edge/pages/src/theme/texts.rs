@@ -9,7 +9,11 @@ use fluent_bundle::{FluentArgs, FluentResource, FluentValue, concurrent::FluentB
 use minijinja::{Error, ErrorKind, Value, value::Kwargs};
 use serde::Serialize;
 use storefront_types::Money;
-use texts::{Formats, country::{Profile, TaxStyle}, zone::Zone};
+use texts::{
+    Formats,
+    country::{Profile, TaxStyle},
+    zone::Zone,
+};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::view::Language;
@@ -266,7 +270,11 @@ mod tests {
     #[test]
     fn the_country_names_the_tax_and_writes_amounts_and_dates() {
         let english = phrases("en", "");
-        let tax = || english.format("price-with-tax", &FluentArgs::new()).unwrap();
+        let tax = || {
+            english
+                .format("price-with-tax", &FluentArgs::new())
+                .unwrap()
+        };
         assert_eq!(tax(), "Including VAT,");
         let home = Profile::of("AU".parse().unwrap());
         english.set_country(Some(home));

@@ -8,7 +8,7 @@
 
 mod clock;
 mod dealings;
-mod initialized;
+pub(super) mod initialized;
 mod marketplace;
 mod requests;
 

@@ -23,9 +23,9 @@ pub(super) const PAYMENTS: &str = "stripe.jsonl";
 /// The data folder below the shop's home.
 pub(super) const DATA: &str = "deploy/default/data";
 
-pub(super) struct Initialized {
-    pub(super) user: User,
-    pub(super) mailbox: String,
+pub(crate) struct Initialized {
+    pub(crate) user: User,
+    pub(crate) mailbox: String,
     pub(super) stripe: String,
     servers: Vec<TestServer>,
 }
@@ -37,7 +37,7 @@ fn free_address() -> (String, u16) {
 
 impl Initialized {
     /// A merchant with an empty home.
-    pub(super) fn new() -> Self {
+    pub(crate) fn new() -> Self {
         let user = User::new(program("storefront").get_program().as_ref());
         // As root, PostgreSQL runs as another user.
         fs::set_permissions(user.home.path(), fs::Permissions::from_mode(0o755)).unwrap();
@@ -55,7 +55,7 @@ impl Initialized {
     }
 
     /// Starts the providers, and enters them into the settings with this machine's ports and paths.
-    pub(super) fn configure(&mut self) {
+    pub(crate) fn configure(&mut self) {
         let folder = self.user.home.path();
         let (shop, _) = free_address();
         let (smtp, smtp_port) = free_address();
@@ -91,7 +91,7 @@ impl Initialized {
         self.stripe = stripe;
     }
 
-    pub(super) async fn up(&self) -> Running {
+    pub(crate) async fn up(&self) -> Running {
         // The data may come from a home with another path.
         let settings = self.user.file("shop.env");
         self.user
