@@ -16,7 +16,7 @@ mod tests;
 
 pub use args::{PaymentArgs, ProviderName};
 pub use messages::{
-    Authorisation, Begun, CaptureTime, Captured, Charge, Event, EventError, Found, Outflow,
+    Authorisation, Begun, Buyer, CaptureTime, Captured, Charge, Event, EventError, Found, Outflow,
     PaymentError, PaymentState, Refund, Refunded, Refusal, Subject, Uncaptured, Voided,
 };
 

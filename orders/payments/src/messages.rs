@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use orders_api::Address;
 use storefront_types::{Money, OrderId};
 use time::OffsetDateTime;
 use uuid::Uuid;
@@ -30,6 +31,17 @@ pub struct Charge {
     pub cancel_url: Option<String>,
     /// The provider's page closes at this time.
     pub page_until: OffsetDateTime,
+    pub buyer: Buyer,
+}
+
+/// What the provider learns for its page and its fraud screening.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Buyer {
+    pub email: Option<String>,
+    /// A tag such as `de` or `pt-BR`.
+    pub language: Option<String>,
+    /// `None` if no parcel goes to the buyer.
+    pub ships_to: Option<Address>,
 }
 
 /// The answer to a request for an authorisation, with the provider's id of the payment or of its

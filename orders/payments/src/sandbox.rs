@@ -4,6 +4,7 @@
 mod accounts_v2;
 mod amounts;
 mod api;
+mod buyer;
 mod cards;
 mod connect;
 mod limit;

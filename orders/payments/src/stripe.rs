@@ -10,6 +10,7 @@
 //! has a reference takes one request.
 
 mod accounts;
+mod buyer;
 mod check;
 mod connect;
 mod event;

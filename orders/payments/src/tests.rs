@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::{
-    messages::{Authorisation, Captured, Charge, PaymentState, Refund, Refunded, Subject, Voided},
+    messages::{Authorisation, Buyer, Captured, Charge, PaymentState, Refund, Refunded, Subject, Voided},
     port::{CALL, Payments},
     references::References,
     sandbox::{SandboxArgs, serve_sandbox},
@@ -167,6 +167,59 @@ fn charge(method: Option<&str>) -> Charge {
         return_url: Some(SHOP.to_owned()),
         cancel_url: None,
         page_until: OffsetDateTime::now_utc() + time::Duration::minutes(45),
+        buyer: Buyer::default(),
+    }
+}
+
+#[tokio::test]
+async fn the_provider_learns_about_the_buyer_and_a_refused_detail_costs_no_sale() {
+    let provider = Provider::start(&[]).await;
+    let to = serde_json::json!({"name": "Ada", "line1": "1 Chome", "city": "Minato", "region": "Tokyo",
+        "postal_code": "105-0011", "country": "JP"});
+    let by = |email: &str, card: Option<&str>| Charge {
+        buyer: Buyer {
+            email: Some(email.to_owned()),
+            language: Some("de-AT".to_owned()),
+            ships_to: serde_json::from_value(to.clone()).unwrap(),
+        },
+        ..charge(card)
+    };
+    let read = async |path: String| {
+        let request = provider.browser.get(&path).token("sk_test_1");
+        request.await.expect(200).json()
+    };
+    // It knows no reference, so it repeats the request.
+    let elsewhere = provider.payments.clone().remembering(References::default());
+
+    let on_page = by("ada@example.org", None);
+    let page = provider.page_of(&on_page).await;
+    let shown = provider.show(&page).await;
+    shown.has("Ihre Bestellung");
+    shown.has("ada@example.org");
+    let id = page.rsplit('/').next().unwrap();
+    assert_eq!(read(format!("/v1/checkout/sessions/{id}")).await["locale"], "de");
+
+    let refused = by("ad\u{e4}@example.org", None);
+    let plain = provider.page_of(&refused).await;
+    assert!(!provider.show(&plain).await.text.contains("example.org"));
+
+    // An earlier release repeats a request without the buyer.
+    let earlier = Charge {
+        buyer: Buyer::default(),
+        ..on_page.clone()
+    };
+    for (repeat, url) in [(&on_page, &page), (&earlier, &page), (&refused, &plain)] {
+        let expected = Authorisation::ActionNeeded { url: url.clone() };
+        assert_eq!(elsewhere.authorise(repeat, false).await, expected);
+    }
+
+    provider.choose(&page, "pm_card_visa").await;
+    for paid in [on_page, by("ada@example.org", Some("pm_card_visa"))] {
+        let reference = provider.reference_of(&paid).await;
+        let intent = read(format!("/v1/payment_intents/{reference}")).await;
+        assert_eq!(intent["shipping"]["name"], "Ada");
+        assert_eq!(intent["shipping"]["address"]["state"], "13");
+        assert_eq!(intent["shipping"]["address"]["postal_code"], "105-0011");
     }
 }
 

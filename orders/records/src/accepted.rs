@@ -79,6 +79,10 @@ pub struct PaymentChoice {
     /// The shop takes the money when the first parcel leaves, not right away.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub waits_for_shipment: bool,
+    /// The provider gets the contact, language and address. A retry must repeat the first request, and
+    /// that of an earlier release had none of them.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub describes_buyer: bool,
 }
 
 impl AcceptedOrder {
@@ -150,6 +154,9 @@ impl AcceptedOrder {
         other.wants_news = self.wants_news;
         other.return_urls.clone_from(&self.return_urls);
         other.priced.language.clone_from(&self.priced.language);
+        if let (Some(own), Some(other)) = (&self.payment, &mut other.payment) {
+            other.describes_buyer = own.describes_buyer;
+        }
         other.rates_source = self.rates_source;
         other.tax_basis.clone_from(&self.tax_basis);
         other.priced.names.clone_from(&self.priced.names);

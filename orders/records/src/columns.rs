@@ -225,6 +225,7 @@ pub(crate) mod tests {
         let free = new_order(1);
         let mut paid = new_order(2);
         paid.content.payment = Some(PaymentChoice {
+            describes_buyer: false,
             provider: "stripe".to_owned(),
             method: None,
             waits_for_shipment: false,

@@ -235,6 +235,7 @@ mod tests {
         let mut second = first.clone();
         second.content.placed_at_ms += 1;
         second.content.payment = Some(PaymentChoice {
+            describes_buyer: false,
             provider: "stripe".to_owned(),
             method: None,
             waits_for_shipment: false,

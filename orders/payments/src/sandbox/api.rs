@@ -15,7 +15,7 @@ use http::{HeaderMap, HeaderValue, StatusCode};
 use serde_json::{Map, Value, json};
 
 use super::{
-    amounts,
+    amounts, buyer,
     cards::{self, Outcome, Refunding},
     limit::{self, Limit},
     objects::{charged, complete, new_intent, new_refund, with_status},
@@ -152,16 +152,21 @@ async fn create_intent(
                 Ok(_) => return Reply::invalid("payment_method"),
                 Err(refused) => return refused,
             }
+            let shipping = match buyer::shipping(&form, "shipping") {
+                Ok(shipping) => shipping,
+                Err(refused) => return refused,
+            };
             if card.outcome == Outcome::Fails {
                 return Reply::broken();
             }
-            let intent = new_intent(
+            let mut intent = new_intent(
                 &new_id("pi"),
                 now(),
                 amount,
                 currency,
                 &nested(&form, "metadata"),
             );
+            intent["shipping"] = shipping;
             let return_url = form
                 .get("return_url")
                 .filter(|_| !form.contains_key("error_on_requires_action"));
@@ -434,11 +439,19 @@ async fn create_session(
             Ok(methods) => methods,
             Err(refused) => return refused,
         };
+        let shipping = match buyer::check_page(&form).and_then(|()| buyer::shipping(&form, "payment_intent_data[shipping]")) {
+            Ok(shipping) => shipping,
+            Err(refused) => return refused,
+        };
+        let Some(item) = text("line_items[0][price_data][product_data][name]").filter(|name| !name.is_empty()) else {
+            return Reply::invalid("line_items");
+        };
         // Stripe keeps `payment_intent_data` to itself. The page needs it to create the payment.
         Reply::changed(json!({"id": id, "object": "checkout.session", "amount_total": total, "cancel_url": text("cancel_url"),
             "client_reference_id": text("client_reference_id"), "created": created, "currency": currency, "payment_method_types": methods,
             "expires_at": expires_at, "mode": "payment", "payment_intent": null, "payment_status": "unpaid", "status": "open",
-            "payment_intent_data": {"metadata": nested(&form, "payment_intent_data[metadata]")}, "success_url": success_url,
+            "customer_email": text("customer_email"), "locale": text("locale"),
+            "payment_intent_data": {"metadata": nested(&form, "payment_intent_data[metadata]"), "shipping": shipping, "item": item}, "success_url": success_url,
             "url": format!("{}/pay/{id}", base_url(&headers))}))
     })
 }

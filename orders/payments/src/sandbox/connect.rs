@@ -188,6 +188,7 @@ async fn show_sign_up(State(store): State<Shared>, Path(id): Path<String>) -> Re
     let store = store.lock().await;
     match open_link(&store, &id) {
         Ok(link) => Page {
+            details: Vec::new(),
             title: "Sign up for payouts".to_owned(),
             error: None,
             choices: CHOICES.to_vec(),

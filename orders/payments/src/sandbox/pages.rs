@@ -30,6 +30,7 @@ pub(super) fn routes() -> Router<Shared> {
 #[template(path = "payment-page.html")]
 pub(super) struct Page<'a> {
     pub(super) title: String,
+    pub(super) details: Vec<&'a str>,
     pub(super) error: Option<&'a str>,
     pub(super) choices: Vec<(&'a str, &'a str)>,
     pub(super) back: Option<&'a str>,
@@ -89,6 +90,10 @@ async fn show_payment(State(store): State<Shared>, Path(id): Path<String>) -> Re
         .and_then(|id| store.get(id));
     Page {
         title: format!("Pay {}", price(&session["amount_total"], &session)),
+        details: [&session["payment_intent_data"]["item"], &session["customer_email"]]
+            .into_iter()
+            .filter_map(Value::as_str)
+            .collect(),
         error: intent
             .as_ref()
             .and_then(|intent| intent["last_payment_error"]["message"].as_str()),
@@ -132,13 +137,15 @@ async fn pay(
         .and_then(|id| store.get(id))
         .unwrap_or_else(|| {
             let amount = session["amount_total"].as_i64().unwrap_or_default();
-            new_intent(
+            let mut intent = new_intent(
                 &new_id("pi"),
                 now(),
                 amount,
                 text(&session, "currency"),
                 &session["payment_intent_data"]["metadata"],
-            )
+            );
+            intent["shipping"] = session["payment_intent_data"]["shipping"].clone();
+            intent
         });
     let shop = text(&session, "success_url").to_owned();
     let intent = charged(intent, &card, &base_url(&headers), Some(&shop));
@@ -184,6 +191,7 @@ async fn show_bank(State(store): State<Shared>, Path(id): Path<String>) -> Respo
     );
     Page {
         title,
+        details: Vec::new(),
         error: None,
         choices: vec![("confirm", "Yes"), ("refuse", "No")],
         back: None,

@@ -93,6 +93,19 @@ fn charge(currency: Currency, card: Option<&str>) -> Charge {
         return_url: Some(RETURN_URL.to_owned()),
         cancel_url: None,
         page_until: OffsetDateTime::now_utc() + Duration::HOUR,
+        buyer: crate::messages::Buyer {
+            email: Some("check@example.com".to_owned()),
+            language: Some("en".to_owned()),
+            ships_to: Some(orders_api::Address {
+                name: "Payment check".to_owned(),
+                line1: "1 Main St".to_owned(),
+                line2: None,
+                city: "Austin".to_owned(),
+                region: Some("TX".to_owned()),
+                postal_code: "78701".to_owned(),
+                country: "US".to_owned(),
+            }),
+        },
     }
 }
 

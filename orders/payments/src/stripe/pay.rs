@@ -4,7 +4,7 @@ use serde::de::DeserializeOwned;
 use storefront_types::Money;
 
 use super::{
-    INTENTS, SESSIONS, Stripe, is_page, is_repeated, path, read,
+    INTENTS, SESSIONS, Stripe, buyer, is_page, is_repeated, path, read,
     reply::{Intent, PAGE, Refusal, Session},
     units,
 };
@@ -58,7 +58,8 @@ impl Stripe {
                 }),
         ];
         form.extend(texts.shop.as_deref().map(|shop| ("metadata[shop]", shop)));
-        let intent: Intent = self.create(INTENTS, charge, &form).await?;
+        let buyer = buyer::for_intent(&charge.buyer);
+        let intent: Intent = self.create(INTENTS, charge, &form, &buyer).await?;
         Ok(intent.begun(charge.amount))
     }
 
@@ -79,7 +80,7 @@ impl Stripe {
             ("line_items[0][price_data][unit_amount]", &texts.amount),
             (
                 "line_items[0][price_data][product_data][name]",
-                "Your order",
+                buyer::item_name(&charge.buyer),
             ),
             ("payment_intent_data[capture_method]", "manual"),
             ("payment_intent_data[metadata][order_id]", &texts.order),
@@ -92,7 +93,8 @@ impl Stripe {
         ];
         let shop = texts.shop.as_deref();
         form.extend(shop.map(|shop| ("payment_intent_data[metadata][shop]", shop)));
-        let session: Session = self.create(SESSIONS, charge, &form).await?;
+        let buyer = buyer::for_page(&charge.buyer);
+        let session: Session = self.create(SESSIONS, charge, &form, &buyer).await?;
         Ok(session.begun(charge.amount))
     }
 
@@ -114,9 +116,25 @@ impl Stripe {
         kind: &str,
         charge: &Charge,
         form: &[(&str, &str)],
+        buyer: &[(String, String)],
     ) -> Result<T, Authorisation> {
         let key = charge.order.to_string();
-        let answer = self.post(kind, Some(&key), form).await?;
+        let mut whole = form.to_vec();
+        whole.extend(buyer.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+        let mut answer = self.post(kind, Some(&key), &whole).await?;
+        // Stripe's rules for addresses are not ours, and must cost no sale. It keeps no key of a request
+        // that it refuses for a parameter.
+        if !answer.status().is_success() && !buyer.is_empty() {
+            let refusal = Refusal::read(&answer);
+            if refusal.is_about_the_buyer() {
+                tracing::warn!(
+                    order = %charge.order,
+                    code = refusal.code(),
+                    "Stripe refuses a detail of the buyer, so the payment goes without them"
+                );
+                answer = self.post(kind, Some(&key), form).await?;
+            }
+        }
         if !answer.status().is_success() {
             let refusal = Refusal::read(&answer);
             let authorisation = refusal.authorisation();

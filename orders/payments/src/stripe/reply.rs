@@ -294,6 +294,15 @@ impl Refusal {
                 && self.status.is_client_error())
     }
 
+    /// Stripe has created nothing, because it does not accept the e-mail address, locale or address.
+    pub(super) fn is_about_the_buyer(&self) -> bool {
+        let param = self.detail.param.as_deref().unwrap_or_default();
+        let is_named = self.code() == "email_invalid"
+            || matches!(param, "customer_email" | "locale")
+            || param.contains("shipping");
+        is_named && self.is_invalid_request() && self.intent.is_none()
+    }
+
     pub(super) fn is_about_the_state(&self) -> bool {
         matches!(
             self.code(),

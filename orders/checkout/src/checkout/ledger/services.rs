@@ -7,8 +7,8 @@ use inventory_api::{
     Checkout, CheckoutDecision, CheckoutIntent, CheckoutLookup, CheckoutOutcome, ClientError,
     Consistency, InAdvanceRequest, LineRequest, OutcomeCode, Reservation,
 };
-use orders_api::MAX_CART_LINES;
-use orders_payments::{Authorisation, Charge, Found, PaymentState, Payments};
+use orders_api::{Contact, MAX_CART_LINES, NO_SHIPPING};
+use orders_payments::{Authorisation, Buyer, Charge, Found, PaymentState, Payments};
 use orders_pricing::virtual_location;
 use orders_records::AcceptedOrder;
 use storefront_types::{CallContext, OrderId, Quantity, ReservationId, Sku};
@@ -74,6 +74,24 @@ fn lines_of(order: &AcceptedOrder) -> Vec<LineRequest> {
         }
     }
     lines
+}
+
+/// Depends only on the stored order, because a repeated request must be the same.
+fn buyer_of(order: &AcceptedOrder) -> Buyer {
+    let payment = order.payment.as_ref();
+    if !payment.is_some_and(|payment| payment.describes_buyer) {
+        return Buyer::default();
+    }
+    let shipping = &order.priced.quote.shipping;
+    let is_shipped = shipping.pick_up.is_none() && shipping.method.as_str() != NO_SHIPPING;
+    Buyer {
+        email: match &order.contact {
+            Some(Contact::Email(email)) => Some(email.clone()),
+            Some(Contact::PhoneNumber(_)) | None => None,
+        },
+        language: order.priced.language.clone(),
+        ships_to: is_shipped.then(|| order.address.clone()),
+    }
 }
 
 /// Each call is safe to repeat. Fault points name the call that the process finished last.
@@ -212,6 +230,7 @@ impl LiveServices {
             return_url: return_url.or_else(|| Some(self.return_url(id))),
             cancel_url: cancel_url.or_else(|| Some(format!("{}/checkout", self.shop_url))),
             page_until: self.page_until(order),
+            buyer: buyer_of(order),
         };
         let authorisation = self.payments.authorise(&charge, is_first).await;
         orders_db::fault::after("authorise");

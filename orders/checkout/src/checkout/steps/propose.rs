@@ -212,6 +212,7 @@ impl Checkouts {
         let payment = needs_payment.then(|| PaymentChoice {
             provider: payments.name().to_owned(),
             method: request.payment_method.clone(),
+            describes_buyer: true,
             // Digital goods leave right after the payment.
             waits_for_shipment: payments.wait_for_shipment() && !priced.has_digital_goods(),
         });
