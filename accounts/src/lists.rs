@@ -101,7 +101,7 @@ fn check(book: &mut AddressBook, known: &[Address]) -> Result<(), ProblemRespons
         if known.contains(address) {
             continue;
         }
-        match address.clone().validated() {
+        match address.clone().deliverable() {
             Ok(checked) => *address = checked,
             Err(mistakes) => {
                 let (field, reason) = mistakes.into_iter().next().unwrap_or_default();

@@ -3,7 +3,7 @@
 use orders_api::{CheckoutQuote, DeliveryDays, NO_SHIPPING, OrderPart, ShippingOffer};
 use serde_json::{Value, json};
 use storefront_types::{SellerId, Sku};
-use texts::{Email, PhoneNumber, region};
+use texts::{Email, PhoneNumber};
 use time::{Duration, OffsetDateTime, Weekday, format_description::well_known::Rfc3339};
 
 use crate::{
@@ -212,12 +212,10 @@ impl Shipping<'_> {
         };
         let at = format!("$.fulfillment.methods[0].destinations[{nth}]");
         let address = self.session.address();
-        let lacks_region = address.region.is_none() && region::is_needed(&address.country);
-        let refused = address.clone().checked().err().unwrap_or_default();
-        let names = refused.iter().map(|(name, _)| *name);
+        let refused = address.clone().deliverable().err().unwrap_or_default();
         let mut mistakes = Vec::new();
         let mut is_place_clear = true;
-        for name in names.chain(lacks_region.then_some("region")) {
+        for (name, _) in refused {
             let (field, member, text) = match name {
                 "name" => (Field::Name, "last_name", &address.name),
                 "line1" => (Field::Street, "street_address", &to.street_address),

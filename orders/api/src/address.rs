@@ -14,6 +14,14 @@ pub(crate) const MAX_FIELD: usize = 120;
 const NO_POSTCODES: &str = "AE AG AO AW BF BI BJ BO BS BW BZ CD CF CG CI CK CM DJ DM ER FJ GA GD GH GM GQ GY HK IE JM KI KM KN KP LY ML MO MR \
     MW NR NU PA QA RW SB SC SL SR ST SX SY TD TF TG TK TL TO TV UG VU YE ZW";
 
+/// Countries where the state decides about the tax, or where carriers sell no label without it.
+/// Elsewhere the postcode is enough, also if forms ask for the region.
+const NO_ORDER_WITHOUT_REGION: &str = "AU CA IN US";
+
+/// The digits of a ZIP code, and those of a ZIP+4 code.
+const ZIP_DIGITS: usize = 5;
+const ZIP_PLUS_4_DIGITS: usize = 9;
+
 /// A line of an address, which is not blank. The shop also accepts invisible marks and control
 /// characters, as copied from an address book, and removes them.
 #[derive(ToSchema)]
@@ -77,13 +85,18 @@ impl Address {
     }
 
     /// Returns whether somebody knows the postcode, or the city in a country without postcodes.
-    /// People write `sw1a 1aa` for `SW1A 1AA`.
+    /// People write `sw1a 1aa` for `SW1A 1AA`, and `78701` for `78701-1234`.
     pub fn is_known_by(&self, guess: &str) -> bool {
         let plain = |text: &str| {
-            code::fold(text)
-                .chars()
-                .filter(|c| c.is_alphanumeric())
-                .collect::<String>()
+            let mut plain = code::fold(text);
+            plain.retain(char::is_alphanumeric);
+            if postcode::has_zip_codes(&self.country)
+                && plain.len() == ZIP_PLUS_4_DIGITS
+                && plain.bytes().all(|byte| byte.is_ascii_digit())
+            {
+                plain.truncate(ZIP_DIGITS);
+            }
+            plain
         };
         let postcode = plain(&self.postal_code);
         let secret = if postcode.is_empty() {
@@ -132,6 +145,47 @@ impl Address {
         } else {
             Err(mistakes)
         }
+    }
+
+    /// Like [`Self::validated`], for a new delivery address: it must also be without
+    /// [`Self::place_mistakes`].
+    pub fn deliverable(self) -> Result<Self, Vec<(&'static str, Message)>> {
+        let of_place = self.place_mistakes();
+        let mut mistakes = match self.validated() {
+            Ok(address) if of_place.is_empty() => return Ok(address),
+            Ok(_) => Vec::new(),
+            Err(mistakes) => mistakes,
+        };
+        for (field, reason) in of_place {
+            if mistakes.iter().all(|(named, _)| *named != field) {
+                mistakes.push((field, reason));
+            }
+        }
+        Err(mistakes)
+    }
+
+    /// Says why the postcode and the region name no place that can be delivered to and taxed.
+    ///
+    /// [`Self::validated`] does not ask this, because stored and imported addresses, billing addresses
+    /// and repeated requests must stay valid.
+    pub fn place_mistakes(&self) -> Vec<(&'static str, Message)> {
+        let folded = code::fold(&self.country);
+        let country = folded.as_str();
+        let postal_code = postcode::written(country, &self.postal_code);
+        let region = region::compared(country, self.region.as_deref().unwrap_or_default());
+        let mut needing = NO_ORDER_WITHOUT_REGION.split(' ');
+        let mut mistakes = Vec::new();
+        if region.is_empty() && needing.any(|code| code == country) {
+            mistakes.push(("region", messages::region_required(country)));
+        }
+        if !postcode::is_well_formed(country, &postal_code) {
+            let example = postcode::example(country).unwrap_or_default();
+            mistakes.push(("postal_code", messages::invalid_postal_code(example)));
+        } else if !postcode::fits_region(country, &region, &postal_code) {
+            let reason = messages::postal_code_outside_region(&postal_code, &region);
+            mistakes.push(("postal_code", reason));
+        }
+        mistakes
     }
 
     /// Names each wrong field and the reason.
@@ -260,6 +314,70 @@ mod tests {
         let mistakes = within("Califronia").checked().unwrap_err();
         assert_eq!(mistakes.len(), 1);
         assert!(mistakes[0].1.ends_with("Did you mean California?"));
+    }
+
+    #[test]
+    fn a_new_address_names_a_place_that_can_be_delivered_to_and_taxed() {
+        for (country, region, postal_code, expected) in [
+            ("US", "TX", "78701", ""),
+            ("us", " texas", "78701 1234", ""),
+            ("US", "TX", "787011234", ""),
+            ("US", "OR", "78701", "postal_code"),
+            ("US", "OK", "78701", "postal_code"),
+            ("US", "TX", "ABC", "postal_code"),
+            ("US", "MA", "2134", "postal_code"),
+            ("US", "", "78701", "region"),
+            ("US", "", "7870", "region postal_code"),
+            // These cross a state line.
+            ("US", "KY", "42223", ""),
+            ("US", "TN", "42223", ""),
+            ("US", "CA", "97635", ""),
+            ("US", "NY", "06390", ""),
+            // Armed forces and territories.
+            ("US", "AE", "09012", ""),
+            ("US", "AP", "96349", ""),
+            ("US", "Puerto Rico", "00901", ""),
+            ("US", "GU", "96910", ""),
+            ("PR", "", "00901-1234", ""),
+            ("CA", "Ontario", "k1a0b1", ""),
+            ("CA", "BC", "K1A 0B1", "postal_code"),
+            ("CA", "", "K1A 0B1", "region"),
+            ("AU", "", "2000", "region"),
+            ("AU", "NSW", "4383", ""),
+            ("IN", "", "110034", "region"),
+            ("IN", "Delhi", "110 034", ""),
+            ("JP", "", "1050011", ""),
+            ("IT", "", "00144", ""),
+            ("DE", "", "D-10 115", ""),
+            ("DE", "", "1011", "postal_code"),
+            ("GB", "", "sw1a1aa", ""),
+            ("GB", "", "BFPO 61", ""),
+            ("GB", "", "SW1A", "postal_code"),
+            ("LV", "", "1010", ""),
+            ("LT", "", "LT-01100", ""),
+            ("LI", "", "FL-9490", ""),
+            // Mail arrives there without a postcode.
+            ("IE", "", "Dublin 2", ""),
+            ("HK", "", "", ""),
+        ] {
+            let typed = Address {
+                region: Some(region.to_owned()),
+                ..address(country, postal_code)
+            };
+            assert!(typed.clone().validated().is_ok(), "{typed:?}");
+            let mistakes = typed.clone().deliverable().err().unwrap_or_default();
+            let fields: Vec<&str> = mistakes.iter().map(|(field, _)| *field).collect();
+            assert_eq!(fields.join(" "), expected, "{typed:?}");
+        }
+    }
+
+    #[test]
+    fn five_digits_of_a_zip_code_are_enough() {
+        assert!(address("US", "78701-1234").is_known_by("78701"));
+        assert!(address("US", "78701").is_known_by("78701-1234"));
+        assert!(!address("US", "78701-1234").is_known_by("78702"));
+        assert!(!address("US", "78701-1234").is_known_by("7870"));
+        assert!(!address("BR", "01310-100").is_known_by("01310"));
     }
 
     #[test]

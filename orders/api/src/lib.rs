@@ -13,6 +13,7 @@ mod billing;
 mod business;
 mod cart;
 mod checkout;
+mod checkout_options;
 mod consumer_rules;
 mod contact;
 mod contract_text;
@@ -66,6 +67,7 @@ pub use checkout::{
     CheckoutRequest, CheckoutState, CheckoutStatus, NUMBER_DIGITS, NextAction, Order, OrderHistory,
     OrderLine, order_number,
 };
+pub use checkout_options::{CheckoutOptions, CheckoutOptionsRequest, NO_PAYMENT_METHOD};
 pub use consumer_rules::ConsumerRules;
 pub use contact::Contact;
 pub use contract_text::{ContractText, ContractTexts};
@@ -152,6 +154,8 @@ pub mod paths {
     pub const PERSONAL_DATA_ERASURES: &str = "/internal/v1/personal-data/erasures";
     /// `GET` [`crate::GuestContacts`], or `null` for a guest without orders.
     pub const GUEST_CONTACTS: &str = "/internal/v1/guest-contacts/{id}";
+    /// `POST` [`crate::CheckoutOptionsRequest`]. Changes nothing, and every region knows the answer.
+    pub const CHECKOUT_OPTIONS: &str = "/internal/v1/checkout-options";
     /// `GET`: whether the shop delivers to a country, such as `DE`.
     pub const DELIVERS: &str = "/internal/v1/delivery/{country}";
     /// `GET` [`crate::PublicBusiness`].

@@ -94,6 +94,12 @@ storefront_types::declare_messages! {
         "nothing was bought; lower the quantities of these lines or remove them, and check out again with a new key";
     unknown_order_number() = "no order has this number";
     invalid_delivery_country() = "use a code such as DE";
+    region_required(country) = "an address in {country} needs its state or province";
+    invalid_postal_code(example) = "use a postal code of this country, such as {example}";
+    postal_code_outside_region(postal_code, region) =
+        "{postal_code} is not in {region}; correct the postal code or the state";
+    no_payment_method() =
+        "the shop takes no orders for this market until it has a payment method; staff add one, or choose to sell without, in Settings, Markets";
     invalid_vat_number() = "use 4 to 20 letters and digits, such as DE123456789";
     provider_refused(reason) = "the payment provider refused: {reason}";
     payment_voided() = "the provider voided the payment, or never had it";

@@ -37,4 +37,4 @@ pub use return_urls::ReturnOrigins;
 pub use routes::routes;
 pub use routes::status::LOOKUP_FAILED;
 pub use session::Sessions;
-pub use validation::{checked, checked_contact, known_region};
+pub use validation::{check_place, checked, checked_contact, known_region};

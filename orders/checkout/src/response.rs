@@ -39,6 +39,7 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         NotBought::RefusedUrl(problem) if problem.status >= 500 => "unavailable",
         NotBought::Unnamed
         | NotBought::RefusedUrl(_)
+        | NotBought::Inadmissible(_)
         | NotBought::KeyReused
         | NotBought::EmptyCart
         | NotBought::TooLarge
@@ -207,7 +208,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         NotBought::EmptyCart => {
             problem(ProblemType::EmptyCart, "add something to the cart first".into()).into()
         }
-        NotBought::RefusedUrl(problem) => (*problem).into(),
+        NotBought::RefusedUrl(problem) | NotBought::Inadmissible(problem) => (*problem).into(),
         NotBought::Unnamed => {
             let detail = messages::unnamed_checkout();
             problem(ProblemType::MissingIdempotencyKey, detail).into()

@@ -2,6 +2,7 @@
 
 mod cart;
 mod checkout;
+mod checkout_options;
 mod coupons;
 mod forwarded;
 mod prepared_carts;
@@ -44,6 +45,7 @@ pub fn routes() -> Routes<Arc<App>> {
         )
         .route(paths::NEW_DRAFT, get(prepared_carts::read_new_draft))
         .route(paths::CHECK_CODE, post(prepared_carts::check_code))
+        .route(paths::CHECKOUT_OPTIONS, post(checkout_options::show))
         .route(paths::ESTIMATE, post(prepared_carts::estimate))
         .route(paths::FILL_CART, post(prepared_carts::fill))
         .route(paths::VOIDED_PAYMENTS, get(voided_payments::list))

@@ -1,6 +1,6 @@
 //! Validates the addresses, contact and payment method of a checkout request.
 
-use orders_api::{CheckoutRequest, Contact, messages};
+use orders_api::{Address, CheckoutRequest, Contact, messages};
 use storefront_service::{ProblemResponse, invalid_field};
 use storefront_types::{Country, Message, Problem, ProblemType};
 use texts::{Email, PhoneNumber, code, region};
@@ -32,7 +32,21 @@ pub fn checked_contact(
     parse_contact(contact, country).map_err(|(field, reason)| invalid_field(field, reason))
 }
 
-/// Cleans and checks all fields, so that one response names all mistakes.
+/// Refuses a new delivery address whose postcode or region cannot be right.
+pub fn check_place(address: &Address) -> Result<(), ProblemResponse> {
+    let mistakes = address.place_mistakes();
+    if mistakes.is_empty() {
+        return Ok(());
+    }
+    let mut problem = Problem::new(ProblemType::InvalidRequest);
+    for (field, reason) in mistakes {
+        problem = problem.invalid_param(format!("delivery_address.{field}"), reason);
+    }
+    Err(problem.into())
+}
+
+/// Cleans and checks all fields, so that one response names all mistakes. The request may repeat an
+/// earlier one, so the checkout itself calls [`check_place`].
 pub fn checked(mut request: CheckoutRequest) -> Result<CheckoutRequest, ProblemResponse> {
     let mut problem = Problem::new(ProblemType::InvalidRequest);
     let country = code::fold(&request.delivery_address.country).parse().ok();

@@ -1,5 +1,6 @@
 //! All settings of a shop, indexed for quotes. They complete a shopper's lines to a [`Cart`].
 
+mod checkout_options;
 mod delivery;
 mod discounts;
 mod locations;
@@ -48,6 +49,7 @@ pub struct Settings {
     order_limits: BTreeMap<Option<Sku>, u32>,
     by_seller: BTreeMap<SellerId, SellerSettings>,
     terms: BTreeMap<Option<SellerId>, SellerTerms>,
+    requires_payment_method: bool,
 }
 
 impl Default for Settings {
@@ -123,6 +125,7 @@ impl FromIterator<Setting> for Settings {
             order_limits,
             by_seller,
             terms,
+            requires_payment_method: false,
         }
     }
 }

@@ -4,6 +4,7 @@
 mod app;
 mod assistants;
 mod business;
+mod checkout_settings;
 mod jobs;
 mod presets;
 mod quote_hook;
@@ -13,6 +14,7 @@ mod store;
 pub use app::App;
 pub use assistants::AssistantStore;
 pub use business::{BusinessStore, Known};
+pub use checkout_settings::require_payment_method_of_new_shop;
 pub use jobs::{start_early_jobs, start_jobs};
 pub use quote_hook::{HookEndpoint, OnFailure};
 pub use routes::routes;

@@ -3,6 +3,7 @@
 mod assistants;
 mod audit;
 mod business;
+mod checkout_settings;
 mod contract_texts;
 mod delivery;
 mod order_limits;
@@ -26,6 +27,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(business::show, business::change))
         .routes(routes!(assistants::show, assistants::change))
         .routes(routes!(assistants::new_key))
+        .routes(routes!(checkout_settings::show, checkout_settings::change))
         .routes(routes!(quote_hook::show, quote_hook::change))
         .routes(routes!(quote_hook::new_secret))
         .routes(routes!(audit::list))

@@ -20,6 +20,7 @@ const MARK: &str = "
         select version, true as counts from setting
         union all select version, true from order_limit
         union all select version, false from seller_terms
+        union all select version, false from checkout_settings
         union all select version, false from quote_hook
     ) as versions";
 

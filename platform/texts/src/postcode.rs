@@ -1,6 +1,13 @@
 //! Postcodes as parcels have them.
 
+mod patterns;
+
+pub use patterns::{example, fits_region, is_well_formed};
+
 use crate::code;
+
+/// The United States, and the countries and territories that its postal service serves.
+const WITH_ZIP_CODES: &str = "AS FM GU MH MP PR PW UM US VI";
 
 /// Letters and signs that people write before a postcode of digits, as in `D-10115`.
 const PREFIXES: [(&str, &str); 24] = [
@@ -83,6 +90,11 @@ pub fn written(country: &str, text: &str) -> String {
         Some((at, sign)) => format!("{}{sign}{}", &plain[..at], &plain[at..]),
         None => text.replace(" - ", "-"),
     }
+}
+
+/// Returns whether a country's postcodes are ZIP codes: five digits, and optionally four more.
+pub fn has_zip_codes(country: &str) -> bool {
+    WITH_ZIP_CODES.split(' ').any(|code| code == country)
 }
 
 #[cfg(test)]

@@ -120,6 +120,8 @@ pub enum NotBought {
     EmptyCart,
     /// A new payment may not return to the request's URLs.
     RefusedUrl(Box<Problem>),
+    /// The shop takes no new order like this, whatever its price.
+    Inadmissible(Box<Problem>),
     /// The request names no cart.
     Unnamed,
     /// The key came first with another cart or other terms.

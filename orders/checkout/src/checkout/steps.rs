@@ -2,12 +2,13 @@
 //!
 //! 1. [`request`] names the cart, and hashes the key and the terms.
 //! 2. [`paid`] answers the return from a payment page, if the nearest node knows it.
-//! 3. [`propose`] prices the cart, or finds a reason to refuse it.
+//! 3. [`propose`] prices the cart, or finds a reason to refuse it, first with [`admit`].
 //! 4. [`decide`] sends that to the inventory and pays, from here or through [`forward`].
 //! 5. [`answer`] compares the result with the request, and updates the cart.
 //!
 //! [`status`] reads the result later.
 
+mod admit;
 mod answer;
 mod decide;
 mod forward;

@@ -30,7 +30,7 @@ use crate::{
 #[utoipa::path(post, tag = "checkout_routes", path = orders_api::paths::CHECKOUT, request_body = CheckoutBody,
     params(("Idempotency-Key" = inline(Option<IdempotencyKey>), Header),
         ("Wants-News" = Option<bool>, Header,
-            description = "`true` if the shopper asked for the newsletter. The order's e-mail address gets a link that confirms it.")),
+            description = "`true` if the shopper asked for the newsletter. Where the shop's or the buyer's country expects double opt-in, the order's e-mail address gets a link that confirms it.")),
     responses((status = 201, body = Order), (status = 202, body = Order), (status = 400, body = Problem), (status = 401, body = Problem),
         (status = 402, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 429, body = Problem),
         (status = 503, body = Problem), (status = 504, body = Problem)))]

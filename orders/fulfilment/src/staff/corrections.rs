@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use axum::extract::{Path, State};
 use http::HeaderMap;
 use orders_api::{Address, Contact, OrderDetail, RatesSource, messages, paths::admin};
-use orders_checkout::{CartRecord, checked_contact, destination, lines, not_bought};
+use orders_checkout::{CartRecord, check_place, checked_contact, destination, lines, not_bought};
 use orders_http::{Answer, database_failed};
 use orders_pricing::{DeliveryPlace, Settings};
 use orders_records::{OrderAggregate, OrderCommand, TransitionRequest};
@@ -44,17 +44,30 @@ impl App {
         self.cart(context, &units, Some(quote.currency)).await
     }
 
-    /// Refuses an address with another tax or shipping price.
+    /// Refuses a place that cannot be right, or has another tax or shipping price.
     async fn check_move(
         &self,
         context: &CallContext,
         order: &OrderAggregate,
         address: &Address,
     ) -> Result<(), ProblemResponse> {
-        let from = place_of(self, &order.address).await?;
+        let old = &order.address;
+        let keeps_postcode = old.postal_code == address.postal_code;
+        let keeps_region = place(old)? == place(address)?;
+        if !(keeps_postcode && keeps_region) {
+            check_place(address)?;
+        }
+        // An earlier release accepted it. The parcel still goes where the shopper meant it to.
+        let is_repair = !old.place_mistakes().is_empty()
+            && old.country == address.country
+            && (keeps_postcode || keeps_region);
+        if is_repair {
+            return Ok(());
+        }
+        let from = place_of(self, old).await?;
         let to = place_of(self, address).await?;
         let is_same_country = from.taxes.country == to.taxes.country;
-        let has_moved = from != to || order.address.postal_code != address.postal_code;
+        let has_moved = from != to || !keeps_postcode;
         let is_by_hook =
             order.rates_source == RatesSource::Hook && self.checkouts.quotes.hook.is_on();
         let (field, is_same) = if is_same_country && has_moved && is_by_hook {

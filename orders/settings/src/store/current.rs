@@ -12,7 +12,10 @@ use storefront_service::jobs::{Job, skip_failed};
 use tokio::sync::watch;
 
 use super::{MARK, SettingStore, names};
-use crate::quote_hook::{self, HookEndpoint};
+use crate::{
+    checkout_settings::{self, CheckoutSettingsFields},
+    quote_hook::{self, HookEndpoint},
+};
 
 /// A changed price rule counts everywhere after this time.
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -26,13 +29,15 @@ const COPY: &str = "price-settings";
 /// Older versions read [`COPY`], and refuse names in it.
 const COPY_OF_NAMES: &str = "price-setting-names";
 
-/// Older versions do not write it.
+/// Older versions do not write these.
 const COPY_OF_HOOK: &str = "price-setting-hook";
+const COPY_OF_CHECKOUT: &str = "price-setting-checkout";
 
 /// What one read of PostgreSQL, or of the copy, returns.
 struct Loaded {
     settings: Vec<Setting>,
     names: Names,
+    checkout: CheckoutSettingsFields,
     hook: Option<HookEndpoint>,
 }
 
@@ -112,6 +117,7 @@ impl CurrentSettings {
         Ok(Loaded {
             settings: self.store.load().await?,
             names: names::all(&self.store.sql).await?,
+            checkout: checkout_settings::read(&self.store.sql).await?.0,
             hook: quote_hook::endpoint(&self.store.sql).await?,
         })
     }
@@ -120,17 +126,20 @@ impl CurrentSettings {
         let Loaded {
             settings,
             names,
+            checkout,
             hook,
         } = loaded;
         // First, so that no quote sees the settings without their hook.
         *self.hook.write().unwrap_or_else(PoisonError::into_inner) = hook.map(Arc::new);
         let named = settings.into_iter().map(|setting| names.add_to(setting));
-        self.settings.send_replace(Some(Arc::new(named.collect())));
+        let settings: Settings = named.collect();
+        let settings = settings.requiring_payment_method(checkout.requires_payment_method);
+        self.settings.send_replace(Some(Arc::new(settings)));
     }
 
     /// Redis may have lost its data since the last change.
     async fn restore_copy(&self) {
-        let keys = [COPY, COPY_OF_NAMES, COPY_OF_HOOK];
+        let keys = [COPY, COPY_OF_NAMES, COPY_OF_HOOK, COPY_OF_CHECKOUT];
         if self
             .redis
             .clone()
@@ -147,6 +156,7 @@ impl CurrentSettings {
         let copies = [
             (COPY, serde_json::to_string(&loaded.settings)),
             (COPY_OF_NAMES, serde_json::to_string(&loaded.names)),
+            (COPY_OF_CHECKOUT, serde_json::to_string(&loaded.checkout)),
             (COPY_OF_HOOK, serde_json::to_string(&loaded.hook)),
         ];
         let copies = copies.map(|(key, copy)| (key, copy.unwrap_or_default()));
@@ -158,14 +168,15 @@ impl CurrentSettings {
     async fn read_copy(&mut self) {
         let mut read = redis::cmd("MGET");
         read.arg(COPY).arg(COPY_OF_NAMES).arg(COPY_OF_HOOK);
+        read.arg(COPY_OF_CHECKOUT);
         let copies = read.query_async(&mut self.redis).await;
-        let (settings, names, hook): (Option<String>, Option<String>, Option<String>) =
-            copies.unwrap_or_default();
+        let [settings, names, hook, checkout]: [Option<String>; 4] = copies.unwrap_or_default();
         if let Some(settings) = parsed(settings) {
             tracing::info!("PostgreSQL does not answer; using Redis's copy of the price settings");
             self.replace(Loaded {
                 settings,
                 names: parsed(names).unwrap_or_default(),
+                checkout: parsed(checkout).unwrap_or_default(),
                 hook: parsed(hook),
             });
         }

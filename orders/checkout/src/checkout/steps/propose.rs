@@ -48,6 +48,7 @@ impl Checkouts {
         if !asked.means(cart) {
             return Err(Refusal::NoCart);
         }
+        self.admit(asked, cart).await?;
         self.check_limits(cart).await?;
         let choice = self.chosen(asked, cart).await;
         let priced = match self.locked_price(asked, cart, &choice).await {
