@@ -140,7 +140,8 @@ impl Delivery {
         self.send(message, &to, letter, topic).await
     }
 
-    /// Anybody can type an address into the checkout, so its owner has to confirm.
+    /// Anybody can type an address into the checkout. So its owner has to confirm, unless neither the
+    /// shop's country nor the buyer's expects that.
     async fn attempt_opt_in(&self, message: &Claimed) -> Result<&'static str, Failure> {
         let id = OrderId::deserialize(&message.data["order"])?;
         let Some(order) = self.orders.order(id).await.map_err(Failure::Later)? else {
@@ -151,6 +152,15 @@ impl Delivery {
             return Ok("no-email");
         };
         let language = order.language.as_deref().unwrap_or(&message.language);
+        let business = self.business.get().await.map_err(Failure::Later)?;
+        let buyer = order.detail.order.delivery_address.country.parse().ok();
+        let countries = [business.profile(), buyer.map(::texts::country::Profile::of)];
+        let needs_link = countries
+            .into_iter()
+            .any(|country| country.is_none_or(|country| country.double_opt_in));
+        if !needs_link && self.queue.subscribe_buyer(&to, language).await? {
+            return Ok("subscribed");
+        }
         self.queue
             .ask_for_newsletter(&to, ConsentSource::Checkout, None, language)
             .await?;

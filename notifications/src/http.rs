@@ -6,7 +6,7 @@ use axum::{Json, Router, extract::State, response::Response, routing::get};
 use http::StatusCode;
 use minijinja::context;
 use notifications_api::{
-    Addresses, AlertRequest, CodeRequest, NoticeKind, NoticeRequest, PushKey, paths,
+    Addresses, AlertRequest, Channels, CodeRequest, NoticeKind, NoticeRequest, PushKey, paths,
 };
 use serde::Deserialize;
 use serde_json::json;
@@ -51,6 +51,13 @@ fn routes() -> OpenApiRouter<Arc<Api>> {
         .routes(routes!(erase))
         .routes(routes!(customer_data))
         .routes(routes!(push_key))
+        .routes(routes!(channels))
+}
+
+/// Says whether the shop can send SMS.
+#[utoipa::path(get, path = paths::CHANNELS, responses((status = 200, body = Channels)))]
+async fn channels(State(api): State<Arc<Api>>) -> Json<Channels> {
+    Json(Channels::new(api.has_sms))
 }
 
 pub(crate) fn router(api: Api) -> Router {

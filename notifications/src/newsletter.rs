@@ -75,6 +75,32 @@ impl Queue {
         Ok(has_room)
     }
 
+    /// Subscribes an address without a link. Returns `false` if it has ever unsubscribed, because only
+    /// its owner can undo that. Safe to repeat.
+    pub(crate) async fn subscribe_buyer(
+        &self,
+        to: &Target,
+        language: &str,
+    ) -> Result<bool, sqlx::Error> {
+        // No letter has asked, so the limits for letters start from the epoch.
+        let subscribe = sqlx::query(
+            "insert into newsletter as before (address, language, asked_at, confirmed_at, source)
+             select $1::text, $2::text, 'epoch', now(), $3::text
+             where not exists (select from newsletter_opt_out where hash = address_hash($1::text))
+             on conflict (address) do update
+             set confirmed_at = coalesce(before.confirmed_at, excluded.confirmed_at), client = null,
+                 source = case when before.confirmed_at is null then excluded.source else before.source end
+             where before.ended_at is null",
+        );
+        let subscribed = subscribe
+            .bind(to.as_str())
+            .bind(language)
+            .bind(ConsentSource::Checkout.as_str())
+            .execute(&self.sql)
+            .await?;
+        Ok(subscribed.rows_affected() > 0)
+    }
+
     /// Returns `false` if the shop has deleted the address, because nobody confirmed it in time.
     async fn confirm_newsletter(&self, address: &str) -> Result<bool, sqlx::Error> {
         let confirm = sqlx::query(

@@ -18,7 +18,7 @@ pub enum ConsentSource {
     /// The signup form, with double opt-in.
     #[default]
     Form,
-    /// The box in the checkout, with double opt-in.
+    /// The box in the checkout, with double opt-in where the country expects it.
     Checkout,
     /// A customer who was signed in.
     Account,

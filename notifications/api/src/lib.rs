@@ -2,6 +2,7 @@
 //!
 //! Messages about orders need no request, because `notifications` follows the events of `orders`.
 
+mod channels;
 mod client;
 mod consent;
 pub mod messages;
@@ -11,6 +12,7 @@ use storefront_types::{Sku, enum_names};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
+pub use channels::Channels;
 pub use client::{ClientError, NotificationsClient};
 pub use consent::{ConsentChange, ConsentSource, MAX_CONSENTS, SubscriberWithSource};
 
@@ -37,6 +39,8 @@ pub mod paths {
     pub const CUSTOMER_DATA: &str = "/v1/customer-data";
     /// `GET`: [`crate::PushKey`].
     pub const PUSH_KEY: &str = "/v1/push-key";
+    /// `GET` [`crate::Channels`].
+    pub const CHANNELS: &str = "/v1/channels";
     /// The page behind the link "this was not me". Public.
     pub const STOP: &str = "/notifications/stop";
     /// The page behind the link that confirms an address for the newsletter. Public.
