@@ -5,6 +5,7 @@ mod checkout_pages;
 mod credits;
 mod download_page;
 mod link_pages;
+mod offered;
 mod order_pages;
 mod outage;
 mod receipt;

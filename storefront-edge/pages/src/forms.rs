@@ -8,7 +8,7 @@ use cookie::CookieBuilder;
 use http::{HeaderMap, HeaderName, Method, header};
 use orders_api::{
     Address, Cart, CheckoutQuote, CheckoutRequest, Contact, Destination, MAX_CART_SELLERS,
-    QuoteRequest, QuoteResponse, WayToPay, has_postcodes,
+    QuoteRequest, QuoteResponse, WayToPay,
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use storefront_edge_gateway::{cookies, sign_in::json_headers, take_body};
@@ -257,20 +257,9 @@ impl CheckoutForm {
         self.address().checked().unwrap_or_else(|_| self.address())
     }
 
-    /// True if the shopper has nothing left to type.
+    /// True if the shopper has nothing left to type or correct.
     pub(crate) fn is_complete(&self) -> bool {
-        let country = self.country.trim().to_uppercase();
-        let needed = [
-            (&self.contact, true),
-            (&self.name, true),
-            (&self.line1, true),
-            (&self.city, true),
-            (&self.country, true),
-            (&self.postal_code, has_postcodes(&country)),
-            (&self.region, region::is_needed(&country)),
-        ];
-        let mut needed = needed.iter().filter(|(_, is_needed)| *is_needed);
-        needed.all(|(field, _)| !field.trim().is_empty())
+        !self.contact.trim().is_empty() && self.address().deliverable().is_ok()
     }
 
     /// Returns whether the shopper has typed a code, and has no answer about it yet.

@@ -10,6 +10,7 @@ mod billing_form;
 mod buying;
 mod catalog;
 mod categories;
+mod channels;
 mod cost;
 mod forms;
 mod html;

@@ -22,6 +22,7 @@ use tokio::sync::Notify;
 use crate::{
     Shop,
     categories::LastCategories,
+    channels::LastChannels,
     policy::Policy,
     theme::{assets, compressed::Compressed, loader::Theme, style, texts::Phrases},
     view::{self, Language, split},
@@ -51,6 +52,7 @@ pub struct Site {
     /// The name of the shop until staff choose one.
     first_name: Option<String>,
     pub(crate) categories: LastCategories,
+    pub(crate) channels: LastChannels,
     brand: RwLock<Arc<Brand>>,
     /// The catalog may have another profile of the shop.
     pub(crate) outdated: Notify,
@@ -98,6 +100,7 @@ impl Site {
             url,
             first_name: first_name.map(str::to_owned),
             categories: LastCategories::default(),
+            channels: LastChannels::default(),
             brand: RwLock::new(brand),
             outdated: Notify::new(),
         }

@@ -52,6 +52,7 @@ fn stays_in_region(path: &str) -> bool {
         account_paths::PROVIDERS,
         catalog_api::paths::PRODUCTS,
         catalog_api::paths::GOODS,
+        notifications_api::paths::CHANNELS,
     ];
     simple.contains(&path)
 }

@@ -18,7 +18,7 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{context, value::Serde};
 use orders_api::{
-    Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NextAction, Order, PartGoods,
+    Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NO_PAYMENT_METHOD, NextAction, Order, PartGoods,
     QuoteResponse, RESPOND_ASYNC, RatesSource, WANTS_NEWS_HEADER, paths,
 };
 use serde::de::DeserializeOwned;
@@ -33,12 +33,12 @@ use storefront_edge_traffic::{
 };
 use storefront_service::Context;
 use storefront_types::{CallContext, OrderId, Problem, ProblemType};
-use texts::region;
+use texts::is_email;
 use uuid::Uuid;
 
 use super::{
     cart_pages::{self, RefusedCode},
-    order_pages, outage, receipt,
+    offered, order_pages, outage, receipt,
 };
 use crate::{
     Shop,
@@ -66,6 +66,9 @@ const CODE_FIRST: Text = Text("checkout-code-first");
 
 /// The shopper signed out in another tab, or the session is too old.
 const SIGNED_OUT: Text = Text("checkout-signed-out");
+
+/// The market of the address has no payment method yet.
+const CLOSED_THERE: Text = Text("checkout-closed-there");
 
 /// Status and messages of the page.
 #[derive(Default)]
@@ -345,6 +348,15 @@ async fn page_of(
         Err(_) if feedback.note.is_some() || feedback.refused_code.is_some() => Cart::default(),
         Err(problem) => return html::problem(shop, &problem),
     };
+    let (options, has_sms) = tokio::join!(
+        offered::options(shop, context, &cart),
+        offered::has_sms(shop, context)
+    );
+    if !feedback.keeps_price && options.as_ref().is_some_and(|options| options.is_closed) {
+        return html::private(shop, feedback.status, "checkout-closed.html", context! {});
+    }
+    let offered_countries = offered::countries(options.as_ref(), &mut form);
+    let offered_ways = options.map(|options| options.ways_to_pay);
     // Only the cart's page has the forms for the other changes.
     cart.changes.retain(|change| {
         matches!(
@@ -415,10 +427,12 @@ async fn page_of(
     let unused = unused
         .into_iter()
         .map(|code| RefusedCode::unused(code, is_guest));
+    let is_known =
+        form.is_complete() && feedback.wrong.is_empty() && (has_sms || is_email(&form.contact));
     let content = context! {
-        unused_codes => Serde(unused.collect::<Vec<_>>()), has_hook,
+        unused_codes => Serde(unused.collect::<Vec<_>>()), has_hook, has_sms, offered_countries, offered_ways => Serde(offered_ways),
         deliver_to => Serde(form.normalized_address()), has_billing => form.request().billing.is_some(), refused_code => Serde(feedback.refused_code),
-        is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known => form.is_complete() && feedback.wrong.is_empty(), form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
+        is_guest, is_signed_out => feedback.note == Some(SIGNED_OUT), is_known, form => Serde(form), note => Serde(feedback.note), wrong => feedback.wrong, quote => Serde(feedback.quote),
         changed => Serde(changed), no_price => Serde(no_price.text), undelivered => Serde(no_price.undelivered), to_pay => Serde(to_pay), can_buy,
         ..cart_pages::content(&cart, &goods)
     };
@@ -460,17 +474,11 @@ async fn buy_if_complete(
     headers: &HeaderMap,
     mut form: CheckoutForm,
 ) -> Response {
-    let lacks_region = form.region.trim().is_empty() && region::is_needed(&form.country);
-    let missing = [
-        ("contact", form.contact.trim().is_empty()),
-        ("region", lacks_region || form.has_unknown_region()),
-    ];
-    let wrong: Vec<String> = missing
-        .iter()
-        .filter(|(_, is_missing)| *is_missing)
-        .map(|(name, _)| (*name).to_owned())
-        .collect();
-    if !wrong.is_empty() {
+    // The API takes an order without a contact, but here the shopper expects a confirmation.
+    let is_reachable = is_email(&form.contact)
+        || (!form.contact.trim().is_empty() && offered::has_sms(shop, context).await);
+    if !is_reachable {
+        let wrong = vec!["contact".to_owned()];
         let status = StatusCode::BAD_REQUEST;
         let feedback = Feedback {
             status,
@@ -689,6 +697,11 @@ async fn buy(
             quote: quote_of(&problem, &form),
             ..say(OTHER_PRICE)
         },
+        (None, Some(ProblemType::InvalidRequest))
+            if member::<String>(&problem, "reason").as_deref() == Some(NO_PAYMENT_METHOD) =>
+        {
+            say(CLOSED_THERE)
+        }
         (None, Some(ProblemType::InvalidRequest))
             if is_undeliverable(&problem) || names(&problem, "way_to_pay") =>
         {

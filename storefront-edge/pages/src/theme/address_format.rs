@@ -6,16 +6,24 @@ use minijinja::{
 };
 use orders_api::has_postcodes;
 use serde::Serialize;
-use texts::{address::PostalAddress, region};
+use texts::{address::PostalAddress, postcode, region};
 
 /// Countries whose form asks for the city before the postcode.
 const CITY_FIRST: &str = "AE AU BR CA CN GB IE IN JP KR MX NZ SG TH TW US ZA";
+
+/// Of these, those whose form asks for the state between them.
+const REGION_BEFORE_POSTCODE: &str = "AU CA IN US";
 
 #[derive(Serialize)]
 struct Format {
     needs_region: bool,
     needs_postcode: bool,
     is_city_first: bool,
+    is_region_before_postcode: bool,
+    /// The text for the postcode's name.
+    postcode: &'static str,
+    /// Empty if any postcode will do.
+    postcode_example: &'static str,
     /// The text for the region's name.
     region: &'static str,
 }
@@ -34,12 +42,34 @@ pub(super) fn address_format(country: &str) -> Value {
         "AE" => "emirate",
         _ => "field-region",
     };
+    let label = match country.as_str() {
+        code if postcode::has_zip_codes(code) => "zip-code",
+        "IN" => "pin-code",
+        "AU" | "GB" | "NZ" => "postcode",
+        _ => "field-postal_code",
+    };
     Value::from(Serde(Format {
         needs_region: region::is_needed(&country),
         needs_postcode: has_postcodes(&country),
         is_city_first: has(CITY_FIRST, &country),
+        is_region_before_postcode: has(REGION_BEFORE_POSTCODE, &country),
+        postcode: label,
+        postcode_example: postcode::example(&country).unwrap_or_default(),
         region,
     }))
+}
+
+/// The template function `postcode_mistake`: the text that explains a refused postcode.
+pub(super) fn postcode_mistake(country: &str, typed: &str) -> &'static str {
+    let country = country.trim().to_uppercase();
+    let written = postcode::written(&country, typed);
+    if written.is_empty() || postcode::example(&country).is_none() {
+        "wrong-postal_code"
+    } else if postcode::is_well_formed(&country, &written) {
+        "postcode-outside-region"
+    } else {
+        "postcode-malformed"
+    }
 }
 
 /// The template filter `postal_lines`. It omits the country, whose name a theme translates, and

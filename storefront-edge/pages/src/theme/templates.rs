@@ -14,7 +14,7 @@ use storefront_types::Money;
 use texts::html;
 
 use super::{
-    address_format::{address_format, postal_lines, regions},
+    address_format::{address_format, postal_lines, postcode_mistake, regions},
     assets,
     images::Images,
     own_assets::OwnAssets,
@@ -46,6 +46,7 @@ pub(super) fn environment(
     let texts = Arc::clone(phrases);
     environment.add_function("countries", move || texts.countries.clone());
     environment.add_function("address_format", address_format);
+    environment.add_function("postcode_mistake", postcode_mistake);
     let language = phrases.language;
     environment.add_function("regions", move |country: &str, typed: &str| {
         regions(country, typed, language.as_str())
