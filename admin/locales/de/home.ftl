@@ -87,6 +87,7 @@ setup-product-hint = Legen Sie eines an oder importieren Sie unter Produkte eine
 setup-payment = Zahlungsart einrichten
 setup-payment-hint = Kunden bestellen jetzt, ohne zu bezahlen. Legen Sie einen Markt mit einer manuellen Zahlungsart an oder verbinden Sie Stripe in den Einstellungen des Servers.
 setup-unpaid-markets = Kunden in diesen Märkten bestellen, ohne zu bezahlen: { $markets }.
+setup-closed-markets = Diese Märkte nehmen erst Bestellungen an, wenn Sie eine einrichten oder ohne verkaufen: { $markets }.
 setup-shipping = Versand einrichten
 setup-shipping-hint = Ein neuer Shop versendet kostenlos. Legen Sie Preise oder Lieferzeit der Versandart „standard“ fest oder ersetzen Sie sie.
 setup-taxes = Steuern einrichten

@@ -87,6 +87,7 @@ setup-product-hint = Add one, or import a file under Products.
 setup-payment = Add a payment method
 setup-payment-hint = Customers now order without paying. Add a market with a manual payment method, or connect Stripe in the server’s settings.
 setup-unpaid-markets = Customers in these markets order without paying: { $markets }.
+setup-closed-markets = These markets take no orders until you add one, or choose to sell without: { $markets }.
 setup-shipping = Set up shipping
 setup-shipping-hint = A new shop ships for free. Set the prices or delivery time of the method “standard”, or replace it.
 setup-taxes = Set up taxes

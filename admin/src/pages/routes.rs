@@ -74,6 +74,7 @@ pub(crate) const ABOUT_SELLERS: [(&str, &str); 2] = [SELLERS, LATE_SUB_ORDERS];
 /// The record of the seller who has signed in. Each of its pages shows the name.
 pub(crate) const OWN_SELLER: (&str, &str) = ("own_record", "sellers?limit=1");
 const MARKETS: (&str, &str) = ("markets", "markets?limit=200");
+const CHECKOUT: (&str, &str) = ("checkout", "checkout-settings");
 const MAIL_SERVER: (&str, &str) = ("mail_server", "mail-server");
 const CATEGORIES: (&str, &str) = ("categories", "categories");
 const CARD_TOTALS: (&str, &str) = ("card_totals", "gift-card-totals");
@@ -99,6 +100,7 @@ pub(crate) const ALL: &[Page] = &[
         None,
         &[
             ("tasks", "tasks"),
+            CHECKOUT,
             ("sales", "sales?from={last_week}&to={now}&by=hour"),
             ("latest", "orders?sort=-placed_at&limit=6"),
             ("reviews", "reviews?state=pending&limit=100"),
@@ -465,7 +467,7 @@ pub(crate) const ALL: &[Page] = &[
         "/settings/markets",
         "markets.html",
         Some("markets?limit=200"),
-        &[("tasks", "tasks")],
+        &[("tasks", "tasks"), CHECKOUT],
     ),
     page("/settings/markets/new", "market.html", None, &[]),
     page(
