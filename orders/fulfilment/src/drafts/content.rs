@@ -114,6 +114,10 @@ impl App {
     ) -> Result<(DraftContent, CartRecord), ProblemResponse> {
         let fields = &mut content.fields;
         let request = checked(checkout_request(fields))?;
+        // An exchange copies the address of its order, and must not fail before staff can correct it.
+        if fields.follows.is_none() {
+            orders_checkout::check_place(&request.delivery_address)?;
+        }
         fields.delivery_address = request.delivery_address;
         fields.billing = request.billing;
         fields.contact = request.contact;
