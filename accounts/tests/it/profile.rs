@@ -63,6 +63,10 @@ async fn an_address_of_any_script_has_one_spelling() {
     assert_eq!(saved["city"], "Fresno");
     assert_eq!(saved["region"], "CA");
     assert_eq!(saved["postal_code"], "93650");
+    let mut elsewhere = address.clone();
+    elsewhere["region"] = json!("Texas");
+    let problem = save(&elsewhere).await.expect(400).json();
+    assert_eq!(problem["invalid_params"][0]["name"], "items[0].postal_code");
     let mut unknown = address;
     unknown["region"] = json!("Califronia");
     let problem = save(&unknown).await.expect(400).json();

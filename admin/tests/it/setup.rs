@@ -105,6 +105,30 @@ async fn the_checklist_follows_the_state_of_the_shop() {
 }
 
 #[tokio::test]
+async fn the_owner_of_a_closed_shop_chooses_to_sell_without_a_payment_method() {
+    let rule = |is_required: bool| json!({"requires_payment_method": is_required, "version": 7});
+    let market = json!({"id": "default", "default_country": "US"});
+    let shop = Shop::start(&[
+        ("GET tasks", 200, json!({"lacks_provider": true})),
+        ("GET markets", 200, json!({"items": [market]})),
+        ("GET checkout-settings", 200, rule(true)),
+        ("PATCH checkout-settings", 200, rule(false)),
+    ])
+    .await;
+    let is_open = async || open_steps(&shop).await.contains(&"payment".to_owned());
+    assert!(is_open().await);
+    shop.open("/").await.has("take no orders until");
+    let markets = shop.open("/settings/markets").await;
+    markets.has("this market takes no orders");
+    shop.submit_on(&markets, "/do/checkout-settings", &[]).await;
+    let chosen = json!({"requires_payment_method": false});
+    assert_eq!(shop.got("PATCH checkout-settings"), Some(chosen));
+    shop.services()
+        .set("GET checkout-settings", 200, rule(false));
+    assert!(!is_open().await);
+}
+
+#[tokio::test]
 async fn the_merchant_sets_images_currencies_and_names_of_options() {
     let profile = json!({"name": "Bean", "languages": ["en", "de"], "logo": "/images/bean.png",
         "currencies": {"de": "EUR"}, "options": {"S/M": {"de": "Klein"}}});

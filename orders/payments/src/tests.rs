@@ -18,7 +18,9 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::{
-    messages::{Authorisation, Buyer, Captured, Charge, PaymentState, Refund, Refunded, Subject, Voided},
+    messages::{
+        Authorisation, Buyer, Captured, Charge, PaymentState, Refund, Refunded, Subject, Voided,
+    },
     port::{CALL, Payments},
     references::References,
     sandbox::{SandboxArgs, serve_sandbox},
@@ -197,7 +199,10 @@ async fn the_provider_learns_about_the_buyer_and_a_refused_detail_costs_no_sale(
     shown.has("Ihre Bestellung");
     shown.has("ada@example.org");
     let id = page.rsplit('/').next().unwrap();
-    assert_eq!(read(format!("/v1/checkout/sessions/{id}")).await["locale"], "de");
+    assert_eq!(
+        read(format!("/v1/checkout/sessions/{id}")).await["locale"],
+        "de"
+    );
 
     let refused = by("ad\u{e4}@example.org", None);
     let plain = provider.page_of(&refused).await;

@@ -190,11 +190,11 @@ async fn staff_correct_a_state_if_the_price_stays_the_same() {
     running.execute(typed).await;
 
     let path = format!("orders/{}", order["id"].as_str().unwrap());
-    let correct = async |region: &str| {
-        let patch = json!({"delivery_address": {"region": region}});
+    let correct = async |region: &str, postal_code: &str| {
+        let patch = json!({"delivery_address": {"region": region, "postal_code": postal_code}});
         edit(&as_owner(&orders), &path, patch).await.parts()
     };
-    let (status, corrected) = correct("California").await;
+    let (status, corrected) = correct("California", "93650").await;
     assert_eq!(status, 200, "{corrected}");
     assert_eq!(corrected["order"]["delivery_address"]["region"], "CA");
 
@@ -202,7 +202,7 @@ async fn staff_correct_a_state_if_the_price_stays_the_same() {
     add_setting(&orders, "taxes", &tax).await;
     orders.settle().await;
     assert_ne!(quoted("NV").await["tax"]["amount"], 0);
-    let (status, refused) = correct("Nevada").await;
+    let (status, refused) = correct("Nevada", "89501").await;
     assert_eq!(status, 400, "{refused}");
     let param = &refused["invalid_params"][0];
     assert_eq!(param["name"], "delivery_address.region", "{refused}");

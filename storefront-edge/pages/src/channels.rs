@@ -27,7 +27,9 @@ impl LastChannels {
     /// Returns `true` for one caller in each interval, so that an outage delays few pages.
     pub(crate) fn start_refresh(&self) -> bool {
         let mut known = self.lock();
-        let is_due = known.asked_at.is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL);
+        let is_due = known
+            .asked_at
+            .is_none_or(|at| at.elapsed() >= REFRESH_INTERVAL);
         if is_due {
             known.asked_at = Some(Instant::now());
         }

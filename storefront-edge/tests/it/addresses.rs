@@ -11,7 +11,7 @@ use super::{
 };
 
 const ADDRESS: &str = "cart_id=8a0c6a39-0d5e-8c5e-9d5e-3f9a5b1c2d3e&name=Ann&line1=Street+1\
-    &city=Town&postal_code=1&contact=a%40b.example";
+    &city=Town&contact=a%40b.example";
 
 async fn update(guest: &Guest, path: &str, place: &str) -> String {
     guest
@@ -43,8 +43,23 @@ async fn the_form_lists_the_regions_of_the_country_in_the_language_of_the_page()
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_unknown_region_is_a_question_and_buys_nothing() {
+async fn a_refused_region_or_postcode_is_a_question() {
     let guest = Guest::start(&[]).await;
+    let refuse = |field: &str| {
+        let wrong = json!([{"name": format!("delivery_address.{field}"), "reason": "x"}]);
+        guest.will_say(400, "invalid-request", &json!({"invalid_params": wrong}));
+    };
+    refuse("postal_code");
+    for (postal_code, question) in [
+        ("78701", "not in the state or province that you chose"),
+        ("ABC", "a code like 95014"),
+        ("", "Please enter the postal code"),
+    ] {
+        let form = format!("{ADDRESS}&country=US&region=OR&postal_code={postal_code}");
+        let answer = guest.encoded_form("/checkout", &form).await;
+        answer.expect(400).has(question);
+    }
+    refuse("region");
     for (region, question) in [
         ("Califronia", "Did you mean California?"),
         ("Atlantis", "Please choose it from the list."),
@@ -57,7 +72,6 @@ async fn an_unknown_region_is_a_question_and_buys_nothing() {
         answer.has(&format!("<option value=\"{region}\""));
         answer.has("value=\"Street 1\"");
     }
-    assert_eq!(guest.asked(), 0);
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -91,10 +105,16 @@ async fn a_contact_may_be_copied_from_anywhere() {
 async fn the_checkout_summarizes_the_address_in_the_layout_of_its_country() {
     let guest = Guest::start(&[]).await;
     for (place, expected) in [
-        ("country=US&region=TX", "Town, TX 1"),
-        ("country=DE", "1 Town"),
-        ("country=GB&line2=%3Ci%3E", "&lt;i&gt;, Town, 1"),
-        ("country=JP&region=13", "Town, Tokyo, 1"),
+        ("country=US&region=TX&postal_code=78701", "Town, TX 78701"),
+        ("country=DE&postal_code=10115", "10115 Town"),
+        (
+            "country=GB&line2=%3Ci%3E&postal_code=m11ae",
+            "&lt;i&gt;, Town, M1 1AE",
+        ),
+        (
+            "country=JP&region=13&postal_code=1050011",
+            "Town, Tokyo, 105-0011",
+        ),
     ] {
         let page = update(&guest, "/checkout/update", place).await;
         let expected = format!("<b>Ann</b>, Street 1, {expected}<br>");

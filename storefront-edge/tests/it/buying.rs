@@ -35,6 +35,8 @@ pub(crate) struct Orders {
     asked: Arc<Mutex<Vec<Value>>>,
     /// The `Idempotency-Key` of the last checkout.
     key: Arc<Mutex<Option<String>>>,
+    /// `null` until the test sets them.
+    options: Arc<Mutex<Value>>,
 }
 
 /// A visitor of a shop with a scripted `orders`. It sends no other cookie than its session.
@@ -144,12 +146,15 @@ impl Guest {
             *last_key.lock().unwrap() = key.map(|key| key.to_str().unwrap().to_owned());
             buy(body)
         };
+        let options = orders.options.clone();
+        let offer = move || std::future::ready(Json(options.lock().unwrap().clone()));
         let routes = Router::new()
             .route(
                 orders_api::paths::CART,
                 get(move || async move { Json(cart) }),
             )
             .route(orders_api::paths::QUOTE, post(ask_price))
+            .route(orders_api::paths::CHECKOUT_OPTIONS, post(offer))
             .route(orders_api::paths::CART_ADD, post(answer.clone()))
             .route(orders_api::paths::CART_UPDATE, post(answer.clone()))
             .route(
@@ -189,6 +194,10 @@ impl Guest {
             .unwrap()
             .extend(members.as_object().unwrap().clone());
         *self.orders.response.lock().unwrap() = (status, problem);
+    }
+
+    pub(crate) fn will_offer(&self, options: Value) {
+        *self.orders.options.lock().unwrap() = options;
     }
 
     fn will_sell(&self) {

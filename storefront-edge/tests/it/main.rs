@@ -24,6 +24,7 @@ mod inventory;
 mod limits;
 mod live_stock;
 mod newsletter;
+mod offered;
 mod open_page;
 mod openapi;
 mod own_shop;

@@ -9,7 +9,8 @@ use orders_api::{
     WayToPay, messages, paths::admin,
 };
 use orders_checkout::{
-    Bought, CartError, CartRecord, Checkouts, NotBought, Owner, check_place, checked, destination, not_bought,
+    Bought, CartError, CartRecord, Checkouts, NotBought, Owner, check_place, checked, destination,
+    not_bought,
 };
 use orders_http::{Answer, database_failed, no_such_order, required_key, unavailable};
 use orders_payments::Payments;

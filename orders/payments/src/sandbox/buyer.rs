@@ -45,7 +45,10 @@ pub(super) fn shipping(form: &Form, parameter: &str) -> Result<Value, Reply> {
     let name = format!("{parameter}[name]");
     let of_address = |field: &str| format!("{parameter}[address][{field}]");
     for (key, value) in given {
-        let is_known = *key == name || ADDRESS_FIELDS.into_iter().any(|field| *key == of_address(field));
+        let is_known = *key == name
+            || ADDRESS_FIELDS
+                .into_iter()
+                .any(|field| *key == of_address(field));
         if !is_known || value.chars().count() > MAX_TEXT {
             return Err(Reply::invalid(key));
         }

@@ -90,10 +90,13 @@ async fn show_payment(State(store): State<Shared>, Path(id): Path<String>) -> Re
         .and_then(|id| store.get(id));
     Page {
         title: format!("Pay {}", price(&session["amount_total"], &session)),
-        details: [&session["payment_intent_data"]["item"], &session["customer_email"]]
-            .into_iter()
-            .filter_map(Value::as_str)
-            .collect(),
+        details: [
+            &session["payment_intent_data"]["item"],
+            &session["customer_email"],
+        ]
+        .into_iter()
+        .filter_map(Value::as_str)
+        .collect(),
         error: intent
             .as_ref()
             .and_then(|intent| intent["last_payment_error"]["message"].as_str()),

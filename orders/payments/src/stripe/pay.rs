@@ -120,7 +120,11 @@ impl Stripe {
     ) -> Result<T, Authorisation> {
         let key = charge.order.to_string();
         let mut whole = form.to_vec();
-        whole.extend(buyer.iter().map(|(name, value)| (name.as_str(), value.as_str())));
+        whole.extend(
+            buyer
+                .iter()
+                .map(|(name, value)| (name.as_str(), value.as_str())),
+        );
         let mut answer = self.post(kind, Some(&key), &whole).await?;
         // Stripe's rules for addresses are not ours, and must cost no sale. It keeps no key of a request
         // that it refuses for a parameter.

@@ -55,9 +55,12 @@ impl Settings {
             markets.filter(|market| accepts(market.currency)).collect();
         let open: Vec<&MarketSettings> = markets.iter().copied().filter(is_open).collect();
 
-        let sold_to = open.iter().map(|market| Vec::from_iter(market.countries.iter().copied()));
+        let sold_to = open
+            .iter()
+            .map(|market| Vec::from_iter(market.countries.iter().copied()));
         let methods = self.all_methods().filter(|method| accepts(method.currency));
-        let zones = methods.map(|method| Vec::from_iter(method.zones.iter().map(|zone| zone.country)));
+        let zones =
+            methods.map(|method| Vec::from_iter(method.zones.iter().map(|zone| zone.country)));
         let shipped_to = union(zones).filter(|_| needs_method);
 
         let mut options = CheckoutOptions::default();

@@ -16,7 +16,7 @@ async fn fresh() -> StateStore {
 async fn card_order(states: &StateStore, id: u128) -> OrderId {
     let mut order: NewOrder = new_order(id);
     order.content.payment = Some(PaymentChoice {
-            describes_buyer: false,
+        describes_buyer: false,
         provider: "stripe".to_owned(),
         method: None,
         waits_for_shipment: false,

@@ -18,8 +18,8 @@ use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, StatusCode, header};
 use minijinja::{context, value::Serde};
 use orders_api::{
-    Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NO_PAYMENT_METHOD, NextAction, Order, PartGoods,
-    QuoteResponse, RESPOND_ASYNC, RatesSource, WANTS_NEWS_HEADER, paths,
+    Cart, CartChange, CheckoutQuote, CheckoutState, CheckoutStatus, NO_PAYMENT_METHOD, NextAction,
+    Order, PartGoods, QuoteResponse, RESPOND_ASYNC, RatesSource, WANTS_NEWS_HEADER, paths,
 };
 use serde::de::DeserializeOwned;
 use storefront_edge_gateway::{

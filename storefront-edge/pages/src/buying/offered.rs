@@ -40,7 +40,9 @@ pub(super) async fn has_sms(shop: &Shop, context: &CallContext) -> bool {
     if known.start_refresh() {
         let anybody = HeaderMap::new();
         let target = (Method::GET, notifications_api::paths::CHANNELS);
-        let asked = shop.notifications.ask(context, target, &anybody, Bytes::new());
+        let asked = shop
+            .notifications
+            .ask(context, target, &anybody, Bytes::new());
         if let Ok(Ok(answer)) = timeout(CHANNELS_TIMEOUT, asked).await
             && let Ok(channels) = forms::parse::<Channels>(&answer)
         {
