@@ -6,6 +6,7 @@ mod back_office;
 mod catalogue;
 mod client_pool;
 mod codes;
+mod destination;
 mod drive;
 mod feed_poller;
 mod inventory_task;

@@ -269,8 +269,7 @@ impl Shopper {
         ticket: Option<&str>,
     ) -> Result<Option<CheckoutResult>, Place> {
         const UNKNOWN: Option<CheckoutResult> = Some(CheckoutResult::Unknown);
-        let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-        let mut order = json!({"delivery_address": address});
+        let mut order = json!({"delivery_address": super::destination::address()});
         if let Some(cart) = cart {
             order["cart_id"] = json!(cart);
         }

@@ -18,7 +18,7 @@ use uuid::Uuid;
 
 use super::{
     catalogue::{Offer, product},
-    codes, seller,
+    codes, destination, seller,
     staff::{Staff, instances, send},
 };
 use crate::audit;
@@ -97,6 +97,7 @@ pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Resul
     let node = processes.find(|process| process.kind == ProcessKind::Inventory);
     let region = &node.context("the topology has no inventory")?.region;
     let price = Money::new(PRICE, currency(&staff).await?);
+    destination::learn(topology).await;
     // Test products are unlisted, so only who knows this secret can order them.
     let run = Uuid::new_v4().simple().to_string();
     let mut offers = Vec::new();

@@ -10,6 +10,7 @@ use uuid::Uuid;
 use super::eventually;
 use crate::workload::{
     catalogue::Offer,
+    destination,
     shopper::SESSION_TOKEN,
     staff::send,
     visit::{payment_page::GOOD_CARD, sign_in::code_in},
@@ -73,8 +74,7 @@ impl<'a> Customer<'a> {
     pub(super) async fn buy(&mut self, offer: &Offer) -> anyhow::Result<OrderId> {
         let line = json!({"sku": offer.sku, "quantity": 1});
         let cart: Cart = self.post(paths::CART_ADD, &line).await?.json().await?;
-        let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
-        let mut order = json!({"delivery_address": address});
+        let mut order = json!({"delivery_address": destination::address()});
         let quote: CheckoutQuote = self.post(paths::QUOTE, &order).await?.json().await?;
         order["cart_id"] = json!(cart.id);
         order["quote_id"] = json!(quote.quote_id);

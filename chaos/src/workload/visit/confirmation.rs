@@ -5,6 +5,7 @@ use orders_api::{Address, Cart, CheckoutQuote};
 use uuid::Uuid;
 
 use super::cart::units;
+use crate::workload::destination;
 
 pub(super) struct Confirmation {
     pub(super) key: String,
@@ -38,14 +39,14 @@ pub(super) fn address(shopper: u64, is_corrected: bool) -> Address {
         false => ("Old Street", "10115", "Berlin"),
         true => ("New Road", "20095", "Hamburg"),
     };
-    Address {
-        name: "Ada".to_owned(),
-        line1: format!("{} {street}", shopper + 1),
-        line2: None,
+    let place = destination::domestic().unwrap_or_else(|| Address {
         city: city.to_owned(),
-        region: None,
         postal_code: postal_code.to_owned(),
-        country: "DE".to_owned(),
+        ..destination::address()
+    });
+    Address {
+        line1: format!("{} {street}", shopper + 1),
+        ..place
     }
 }
 

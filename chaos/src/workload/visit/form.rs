@@ -25,7 +25,9 @@ fn typed(address: &Address, contact: &str) -> Vec<(&'static str, String)> {
         ("postal_code", &address.postal_code),
         ("country", &address.country),
     ];
-    fields.map(|(name, text)| (name, text.to_owned())).into()
+    let region = address.region.as_deref().map(|region| ("region", region));
+    let fields = fields.into_iter().chain(region);
+    fields.map(|(name, text)| (name, text.to_owned())).collect()
 }
 
 fn borrowed<'f>(fields: &'f [(&'static str, String)]) -> Vec<(&'f str, &'f str)> {
