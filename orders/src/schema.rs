@@ -79,7 +79,6 @@ impl SchemaKeeper {
         }
         orders_db::make_months(&self.sql, OffsetDateTime::now_utc()).await?;
         if let Some(country) = self.first_country {
-            orders_settings::require_payment_method_of_new_shop(&self.sql).await?;
             self.business.add_country(country).await?;
         }
         SettingStore::new(self.sql.clone()).add_defaults().await?;

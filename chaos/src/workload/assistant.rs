@@ -164,7 +164,8 @@ impl Assistant {
             let line =
                 |(sku, units): &(Sku, u32)| json!({"item": {"id": sku}, "quantity": units * times});
             let country = super::destination::address().country;
-            let method = json!({"type": "shipping", "destinations": [{"address_country": country}]});
+            let method =
+                json!({"type": "shipping", "destinations": [{"address_country": country}]});
             json!({"line_items": goods.iter().map(line).collect::<Vec<_>>(), "fulfillment": {"methods": [method]}})
         };
         let key = Uuid::new_v4().to_string();

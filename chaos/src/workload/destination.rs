@@ -38,7 +38,8 @@ fn in_country(country: Country) -> Address {
         region: Some(region.to_owned()),
         ..address.clone()
     });
-    let found = with_region.find(|found| region::is_needed(code) && found.place_mistakes().is_empty());
+    let found =
+        with_region.find(|found| region::is_needed(code) && found.place_mistakes().is_empty());
     found.unwrap_or(address)
 }
 
@@ -57,7 +58,10 @@ pub(super) async fn learn(topology: &Topology) {
 
 /// `None` for a shop without a country.
 pub(super) fn domestic() -> Option<Address> {
-    DOMESTIC.read().unwrap_or_else(PoisonError::into_inner).clone()
+    DOMESTIC
+        .read()
+        .unwrap_or_else(PoisonError::into_inner)
+        .clone()
 }
 
 pub(super) fn address() -> Address {

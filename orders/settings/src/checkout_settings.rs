@@ -3,7 +3,7 @@
 use orders_db::{Connections, DatabaseError, within};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use sqlx::Connection;
+use sqlx::{Connection, PgConnection};
 use storefront_service::audit::{self, VersionConflict};
 use utoipa::ToSchema;
 
@@ -17,14 +17,13 @@ pub(crate) struct CheckoutSettingsFields {
     pub(crate) requires_payment_method: bool,
 }
 
-/// Makes a new shop wait for its first payment method. Call it before the shop gets its first settings,
-/// because it does nothing afterwards.
-pub async fn require_payment_method_of_new_shop(sql: &Connections) -> Result<(), DatabaseError> {
+/// Makes a new shop wait for its first payment method, unless its owner has chosen already.
+pub(crate) async fn require_payment_method(sql: &mut PgConnection) -> Result<(), sqlx::Error> {
     let update = sqlx::query(
         "update checkout_settings set requires_payment_method = true, version = nextval('setting_version')
-         where version = 0 and not exists (select from setting)",
+         where version = 0",
     );
-    within(update.execute(sql)).await.map(drop)
+    update.execute(sql).await.map(drop)
 }
 
 /// The fields with their version.

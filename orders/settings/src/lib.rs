@@ -14,7 +14,6 @@ mod store;
 pub use app::App;
 pub use assistants::AssistantStore;
 pub use business::{BusinessStore, Known};
-pub use checkout_settings::require_payment_method_of_new_shop;
 pub use jobs::{start_early_jobs, start_jobs};
 pub use quote_hook::{HookEndpoint, OnFailure};
 pub use routes::routes;

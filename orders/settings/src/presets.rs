@@ -5,6 +5,8 @@ use sqlx::{PgConnection, types::Json};
 use storefront_types::Country;
 use texts::country::Profile;
 
+use crate::checkout_settings;
+
 /// More rows than any preset has. A shop with as many has changed its settings.
 const MAX_ROWS: i64 = 100;
 
@@ -36,6 +38,7 @@ pub(crate) async fn apply(sql: &mut PgConnection, country: Country) -> Result<()
     if has_traded || !(stored.is_empty() || is_untouched) {
         return Ok(());
     }
+    checkout_settings::require_payment_method(sql).await?;
     sqlx::query("delete from setting where kind in ('market', 'shipping', 'tax')")
         .execute(&mut *sql)
         .await?;

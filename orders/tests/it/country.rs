@@ -31,6 +31,8 @@ async fn presets_follow_the_country_until_staff_change_one() {
     assert_eq!(move_to(&staff, "US").await["zone"], "America/New_York");
     assert_eq!(ids(&staff, "markets").await, ["default"]);
     assert_eq!(ids(&staff, "taxes").await, [""; 0]);
+    let checkout = staff.read("checkout-settings").await;
+    assert_eq!(checkout["requires_payment_method"], true);
 
     assert_eq!(move_to(&staff, "GB").await["zone"], "Europe/London");
     assert_eq!(staff.read("markets/default").await["currency"], "GBP");
