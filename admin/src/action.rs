@@ -28,6 +28,7 @@ use storefront_service::{Context, ProblemResponse};
 use storefront_types::{CallContext, Problem, ProblemType};
 use texts::clean;
 
+pub(crate) use self::upload::read_file;
 use crate::{
     bulk_edit::{self, Change},
     cookie,
@@ -459,6 +460,7 @@ impl Sender<'_> {
     /// Adds to the JSON of a form what its fields only name, and refuses an empty choice.
     async fn complete(&self, path: &str, form: &Form, content: &mut Value) -> Result<(), Refused> {
         self.look_up(path, form, content).await?;
+        crate::states::narrow(form, content).map_err(|wrong| unreadable(&[wrong]))?;
         if let Some(list) = form
             .get("_some")
             .filter(|list| content[*list].as_array().is_some_and(Vec::is_empty))

@@ -34,6 +34,7 @@ mod i18n;
 mod input;
 mod jobs;
 mod label;
+mod labels;
 mod language;
 mod ledger;
 mod messages;
@@ -53,6 +54,7 @@ mod relay;
 mod sales;
 mod session;
 mod shopify_upload;
+mod states;
 mod templates;
 mod variants;
 mod view;
@@ -132,6 +134,9 @@ fn routes() -> Router<Arc<Services>> {
         )
         .route(pages::routes::PACKING_SLIPS, post(pages::show_selected))
         .route(pages::routes::TRACKING, post(pages::show_selected))
+        .route(pages::routes::LABELS, post(pages::show_selected))
+        .route(labels::FILE, post(labels::download))
+        .route(pages::routes::TRACKING_IMPORT, post(labels::preview_import))
         .route("/orders.csv", get(export::orders))
         .route(sales_export::FILE, get(sales_export::file))
         .route("/newsletter.csv", get(newsletter::subscribers))

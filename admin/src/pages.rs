@@ -24,8 +24,10 @@ use minijinja::{Value, value::Serde};
 use serde_json::json;
 use storefront_service::{Context, ProblemResponse};
 use storefront_token::Permission;
+use storefront_types::CallContext;
 use time::OffsetDateTime;
 
+pub(crate) use self::selection::MAX_SELECTED;
 use self::{
     query::PageQuery,
     routes::{ABOUT_SELLERS, ALL, OWN_SELLER, Page, WORK},
@@ -53,6 +55,18 @@ pub(crate) async fn show(
     uri: Uri,
     headers: HeaderMap,
 ) -> Response {
+    let route = (matched, parameters, uri);
+    show_with((services, context), route, query, headers, Vec::new()).await
+}
+
+/// `own` replaces variables of the page, such as with the result of an upload.
+pub(crate) async fn show_with(
+    (services, context): (Arc<Services>, CallContext),
+    (matched, parameters, uri): (MatchedPath, RawPathParams, Uri),
+    query: Option<String>,
+    headers: HeaderMap,
+    own: Vec<(&'static str, Value)>,
+) -> Response {
     let staff = match session::staff(&services, &context, &headers).await {
         Ok(staff) => staff,
         Err(response) => return response,
@@ -79,6 +93,7 @@ pub(crate) async fn show(
         Ok(loaded) => loaded,
         Err(error) => return error_page(error),
     };
+    variables.extend(own);
     let id = parameters.iter().find(|(name, _)| *name == "id");
     let given: BTreeMap<_, _> = query.pairs.iter().cloned().collect();
     let token = openapi::operation(&Method::POST, "token").and_then(|token| token.response("200"));

@@ -44,6 +44,7 @@ templates! {
     "plain.html", "problem.html", "product.html", "product_new.html", "product_table.html",
     "products.html", "quote_hook.html", "refused.html", "results.html", "reviews.html", "roles.html", "sales.html",
     "order_refunds.html", "refund_preview.html",
+    "labels.html", "tracking_import.html",
     "search.html", "secret.html", "seller.html", "seller_macros.html", "sellers.html",
     "settings.html", "setup.html", "shop.html", "sign_in.html", "sign_ins.html", "sign_up.html", "staff.html",
     "stock.html", "stocks.html", "sub_orders.html", "tax.html", "taxes.html", "tracking.html",

@@ -251,6 +251,7 @@ pub(crate) fn environment() -> Environment<'static> {
     crate::country::add_to(&mut pages);
     pages.add_function("eu_countries", eu_countries);
     pages.add_function("all_countries", all_countries);
+    pages.add_function("shipping_zones", crate::states::shown);
     pages.add_function("all_currencies", all_currencies);
     pages.add_global("unnamed_shop", catalog_api::UNNAMED);
     pages.add_global(

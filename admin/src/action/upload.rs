@@ -34,7 +34,7 @@ fn file_path(name: &str) -> String {
 }
 
 /// Reads a picture or a table. The services accept no larger ones.
-pub(super) async fn read_file(mut part: Field<'_>) -> Result<Bytes, MultipartError> {
+pub(crate) async fn read_file(mut part: Field<'_>) -> Result<Bytes, MultipartError> {
     let mut file = BytesMut::new();
     // A browser shows the answer only if it could send everything.
     while let Some(chunk) = part.chunk().await? {

@@ -34,6 +34,10 @@ pub(crate) const PACKING_SLIPS: &str = "/orders/packing-slips";
 /// A table for the tracking numbers of selected orders.
 pub(crate) const TRACKING: &str = "/orders/tracking";
 
+/// The file for a label tool, and the upload of its tracking numbers.
+pub(crate) const LABELS: &str = "/orders/labels";
+pub(crate) const TRACKING_IMPORT: &str = "/orders/tracking/import";
+
 /// With `select=all`, the list has all orders that fit, and selects them.
 pub(crate) const ORDERS: &str = "/orders";
 
@@ -182,6 +186,8 @@ pub(crate) const ALL: &[Page] = &[
     ),
     page(PACKING_SLIPS, "packing_slips.html", None, &[]),
     page(TRACKING, "tracking.html", None, &[]),
+    page(LABELS, "labels.html", None, &[]),
+    page(TRACKING_IMPORT, "tracking_import.html", None, &[]),
     page(
         "/orders/batches/{id}",
         "order_batch.html",

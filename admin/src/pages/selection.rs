@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// `orders` accepts no larger batch.
-const MAX_SELECTED: usize = 1_000;
+pub(crate) const MAX_SELECTED: usize = 1_000;
 
 /// Joins the pages of a list, up to [`MAX_SELECTED`] items. `next_cursor` says whether more match.
 pub(super) async fn all(reader: &Reader<'_>, path: &str) -> Result<Resource, ReadError> {

@@ -95,6 +95,11 @@ impl Sources<'_> {
                 vec![("main", orders.iter().map(Resource::to_value).collect())]
             }
             routes::PACKING_SLIPS => self.packing_slips().await?,
+            routes::LABELS => {
+                let preview = crate::labels::preview_export(reader, &query.pairs).await;
+                vec![("labels", preview.ok().into())]
+            }
+            routes::TRACKING_IMPORT => vec![("plan", or_none(None)), ("mistake", or_none(None))],
             routes::PRODUCT => {
                 let variants = main.parse::<AdminProduct>()?.fields.variants;
                 let stock = skus::look_up::<Stock>(reader, variants.keys().collect()).await;

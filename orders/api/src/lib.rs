@@ -24,6 +24,7 @@ pub mod discount_rule;
 mod found_order;
 mod incoming;
 mod internal;
+pub mod labels;
 pub mod messages;
 mod order_batch;
 mod order_state;
@@ -272,6 +273,8 @@ pub mod paths {
         pub const DOCUMENT: &str = "/admin/v1/orders/{id}/documents/{name}";
         /// `GET` [`crate::UnitsToFetch`].
         pub const PLACES: &str = "/admin/v1/orders/{id}/places";
+        /// `POST` [`crate::labels::LabelsRequest`].
+        pub const PREVIEW_LABELS: &str = "/admin/v1/shipping-labels/preview";
         /// `POST` [`crate::NoteRequest`].
         pub const NOTES: &str = "/admin/v1/orders/{id}/notes";
         pub const NOTE: &str = "/admin/v1/orders/{id}/notes/{number}";

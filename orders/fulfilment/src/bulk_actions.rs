@@ -7,7 +7,7 @@ use futures_util::future::join_all;
 use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
 use orders_api::{CancelCommand, OrderBatch, RefundWithTerms, ShipCommand, messages};
 use orders_db::{DatabaseError, Wakeup};
-use orders_http::{Answer, database_failed, required_key};
+use orders_http::{Answer, database_failed, no_such_order, required_key};
 use orders_records::{
     BatchItem, Claim, NewBatch, OrderAggregate, OrderCommand, TransitionError, TransitionRequest,
 };
@@ -20,6 +20,7 @@ use storefront_service::{
 };
 use storefront_token::Permission;
 use storefront_types::{LocationId, Message, OrderId, Problem, ProblemType};
+use texts::clean;
 use utoipa::{IntoParams, ToSchema};
 use uuid::Uuid;
 
@@ -44,6 +45,9 @@ const POLL_INTERVAL: Duration = Duration::from_millis(300);
 
 /// With a pause of 30 s after each, an order is tried for 10 minutes while a service does not answer.
 const MAX_ATTEMPTS: i32 = 20;
+
+/// The labels of a split order compete. In each round, the order is allocated or one of them ships.
+const MAX_LABEL_ROUNDS: usize = 2 * MAX_CONCURRENCY;
 
 const FORGET_INTERVAL: Duration = Duration::from_secs(3_600);
 
@@ -120,7 +124,11 @@ pub(crate) struct Item {
     pub(crate) parcel: Option<u32>,
     /// For `ship`: the parcel has only units of this location.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    location: Option<LocationId>,
+    pub(crate) location: Option<LocationId>,
+    /// For `ship` in `/admin/v1/order-batches`: `tracking` is that of a shipping label. If the order
+    /// has or had this number, nothing happens, so a repeated import ships nothing twice.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_label: bool,
     /// The order's `version` that the caller has seen. The order is refused if its goods, money or
     /// address have changed since.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -135,6 +143,7 @@ impl Item {
             carrier: None,
             parcel: None,
             location,
+            is_label: false,
             version,
         }
     }
@@ -327,6 +336,35 @@ impl App {
         self.change_one(&track).await.map(|_| true)
     }
 
+    /// Applies a command only to a version of the order that has never had the tracking number.
+    async fn use_label(
+        &self,
+        request: &TransitionRequest,
+        tracking: &str,
+    ) -> Result<(), ProblemResponse> {
+        let tracking = clean::line(tracking);
+        let mut refused: Option<ProblemResponse> = None;
+        for _ in 0..MAX_LABEL_ROUNDS {
+            let found = self.states.read(request.order).await;
+            let order = found.map_err(database_failed)?.ok_or_else(no_such_order)?;
+            if order.has_had_tracking(&tracking) {
+                return Ok(());
+            }
+            if refused.as_ref().is_some_and(|last| last.0.status != 412) {
+                break;
+            }
+            let request = TransitionRequest {
+                seen: request.seen.or(Some(order.state.version)),
+                ..request.clone()
+            };
+            match self.change_one(&request).await {
+                Ok(_) => return Ok(()),
+                Err(problem) => refused = Some(problem),
+            }
+        }
+        refused.map_or(Ok(()), Err)
+    }
+
     async fn apply_item(&self, claimed: &BatchItem) -> Result<(), ProblemResponse> {
         let unreadable = |error: serde_json::Error| invalid("items", &error.to_string());
         let action: Action = serde_json::from_value(claimed.action.clone()).map_err(unreadable)?;
@@ -340,7 +378,11 @@ impl App {
             key: Some(claimed.key.clone()),
             seen: item.version,
         };
-        let Err(refused) = self.change_one(&request).await else {
+        let changed = match item.tracking.as_deref().filter(|_| item.is_label) {
+            Some(tracking) => Box::pin(self.use_label(&request, tracking)).await,
+            None => self.change_one(&request).await.map(drop),
+        };
+        let Err(refused) = changed else {
             return Ok(());
         };
         let is_scanned = item.tracking.is_some() && matches!(refused.0.status, 409 | 412);

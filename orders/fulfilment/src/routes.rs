@@ -61,6 +61,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(staff::pick_up::make_ready))
         .routes(routes!(staff::pick_up::hand_over))
         .routes(routes!(staff::picking::show))
+        .routes(routes!(staff::labels::preview_labels))
         .routes(routes!(staff::order::allocate))
         .routes(routes!(staff::order::ship))
         .routes(routes!(staff::order::track))

@@ -2,6 +2,7 @@
 
 use orders_api::{Id, NO_SHIPPING};
 use storefront_types::Currency;
+use texts::region;
 
 use crate::{
     cart::{Cart, Method, Place, ShippingRate},
@@ -46,6 +47,21 @@ pub(crate) fn delivers(method: &Method, currency: Currency, place: &Place) -> bo
         && (method.zones.is_empty() || method.zones.iter().any(|zone| zone.covers(place)))
 }
 
+/// Like [`delivers`]. While the region is unknown, a method for most regions of the country counts
+/// too, so that one without Alaska still shows on product pages and in carts.
+pub(crate) fn likely_delivers(method: &Method, currency: Currency, place: &Place) -> bool {
+    let covers_most = || {
+        let zones = method.zones.iter();
+        let covered = zones.filter(|zone| zone.country == place.country).count();
+        covered > 1 && {
+            let all = region::list(place.country.as_str(), "en").len();
+            all > 0 && 2 * covered > all
+        }
+    };
+    let has_currency = method.currency.is_none_or(|accepted| accepted == currency);
+    delivers(method, currency, place) || has_currency && place.region.is_none() && covers_most()
+}
+
 /// Returns the methods for this cart and address, the cheapest first, then by id.
 ///
 /// Places for pick-up come last, because a shopper who chooses nothing expects a parcel.
@@ -61,9 +77,10 @@ pub(crate) fn offers(cart: &Cart, prices: &SalePrices<'_>) -> Vec<Offer> {
             .sum(),
         subtotal: goods.map(|line| prices.subtotal(line)).sum(),
     };
+    let currency = cart.market.currency;
     let arrives = |method: &&Method| {
-        let mut places = cart.address.iter().chain([&cart.delivery]);
-        places.any(|place| delivers(method, cart.market.currency, place))
+        let address = cart.address.as_ref().unwrap_or(&cart.delivery);
+        likely_delivers(method, currency, address) || delivers(method, currency, &cart.delivery)
     };
     let offer = |method: &Method| {
         Some(Offer {

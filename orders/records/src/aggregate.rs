@@ -1,6 +1,7 @@
 //! Reads everything that PostgreSQL has about an order.
 
 mod balance;
+mod labels;
 mod preview;
 mod sub_orders;
 

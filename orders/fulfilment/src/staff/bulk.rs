@@ -92,7 +92,10 @@ pub(super) fn check_items(items: &[Item]) -> Result<(), ProblemResponse> {
             messages::invalid_batch_size(messages::Grouped(1_000)),
         ));
     }
-    let named: BTreeSet<_> = items.iter().map(|item| (item.id, item.parcel)).collect();
+    let named: BTreeSet<_> = items
+        .iter()
+        .map(|item| (item.id, item.parcel, item.location.as_ref()))
+        .collect();
     if named.len() < items.len() {
         return Err(invalid_field("items", messages::duplicate_order()));
     }

@@ -7,7 +7,8 @@ use http::StatusCode;
 use inventory_api::Consistency;
 use orders_api::{UnitsToFetch, messages, paths::admin};
 use orders_http::{Answer, calling_seller, database_failed, no_such_order};
-use orders_records::places;
+use orders_outbox::UnitsAt;
+use orders_records::{OrderAggregate, places};
 use storefront_service::{ProblemResponse, background_context, invalid_field, private};
 use storefront_types::{LocationId, OrderId, Problem, Sku};
 
@@ -32,16 +33,26 @@ impl App {
         if seller.is_some() {
             order = order.of_part(seller.as_ref()).ok_or_else(no_such_order)?;
         }
-        let mut units = Vec::new();
         // Nobody fetches goods that are cancelled, or wait for a bank transfer.
         if !order.state.may_pack() {
-            return Ok(units);
+            return Ok(Vec::new());
         }
         let mut known = order.state.allocated.clone().unwrap_or_default();
         if known.is_empty() {
             // The list also helps without the places.
             known = self.as_taken(order.id).await.unwrap_or_default();
         }
+        Ok(self.units_to_fetch(&order, &known).await)
+    }
+
+    /// `known` has the locations of the order's units.
+    pub(super) async fn units_to_fetch(
+        &self,
+        order: &OrderAggregate,
+        known: &[UnitsAt],
+    ) -> Vec<UnitsToFetch> {
+        let seller = calling_seller();
+        let mut units = Vec::new();
         let awaited: Vec<Sku> = order.priced.backordered.keys().cloned().collect();
         let uncovered = self.shelves().uncovered(order.id, &awaited).await;
         let lines = order.priced.quote.lines.iter().zip(&order.state.lines);
@@ -51,7 +62,7 @@ impl App {
             if line.supply.is_digital() || is_elsewhere {
                 continue;
             }
-            let here = places::remaining(&places::of_sku(&known, &line.sku), state.left(), None);
+            let here = places::remaining(&places::of_sku(known, &line.sku), state.left(), None);
             let unknown = state.left() - places::units(&here);
             let mut here: Vec<_> = here
                 .into_iter()
@@ -80,7 +91,7 @@ impl App {
                 });
             }
         }
-        Ok(units)
+        units
     }
 }
 

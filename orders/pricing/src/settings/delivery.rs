@@ -78,7 +78,7 @@ impl Settings {
         let delivers = |method: &&Method| {
             has_market
                 && (seller.is_none() || method.pick_up.is_none())
-                && shipping::delivers(method, currency, &place)
+                && shipping::likely_delivers(method, currency, &place)
         };
         let shown = |method: &Method| {
             let price = shipping::price(method, item)?;

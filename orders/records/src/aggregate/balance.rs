@@ -38,6 +38,13 @@ impl OrderAggregate {
         self.payment.is_some()
     }
 
+    /// The provider has reserved or captured the money.
+    pub(super) fn is_secured(&self) -> bool {
+        let secured = [PaymentPhase::Authorised, PaymentPhase::Captured];
+        let mut payment = self.payment.iter();
+        payment.any(|payment| secured.contains(&payment.state))
+    }
+
     pub(crate) fn is_captured(&self) -> bool {
         let mut payment = self.payment.iter();
         payment.any(|payment| payment.state == PaymentPhase::Captured)

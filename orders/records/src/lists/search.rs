@@ -145,7 +145,7 @@ fn phone_numbers(text: &str) -> Vec<String> {
 
 /// Returns the last 12 hexadecimal digits of the id that belongs to an order number such as
 /// `7KQ2M-4XD9R`, also in groups and with letters that look like digits.
-fn order_digits(number: &str) -> Option<String> {
+pub(super) fn order_digits(number: &str) -> Option<String> {
     let text = code::fold(number.trim_start_matches('#'));
     let text: Vec<char> = text.chars().filter(|c| !matches!(c, '-' | ' ')).collect();
     if text.len() != NUMBER_LENGTH {

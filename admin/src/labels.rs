@@ -1,0 +1,199 @@
+//! Files for label tools: exports addresses, and imports tracking numbers.
+
+mod export;
+mod import;
+mod reference;
+
+use std::{collections::BTreeMap, sync::Arc};
+
+use axum::{
+    extract::{MatchedPath, Multipart, RawPathParams, State},
+    response::{IntoResponse, Response},
+};
+use bytes::Bytes;
+use http::{HeaderMap, Uri};
+use minijinja::Value;
+use orders_api::{
+    labels::{LabelObstacle, LabelOrder, LabelOrders, LabelsRequest, MAX_LABEL_ORDERS},
+    redacted::OrderSummary,
+};
+use serde_json::json;
+use storefront_service::{Context, invalid};
+use storefront_types::Page;
+use texts::country::WeightUnit;
+
+use crate::{
+    action::read_file,
+    cookie,
+    export::{exporter, file},
+    forward::{MAX_UPLOAD_BYTES, Services},
+    i18n::t,
+    pages::{self, MAX_SELECTED},
+    reader::{ReadError, Reader},
+    session,
+    strict::model,
+};
+
+pub(crate) const FILE: &str = "/orders/labels.csv";
+
+/// The oldest first.
+const UNSHIPPED: &str = "orders?status=paid&status=allocated&status=partly_shipped&status=placed&sort=placed_at&limit=200";
+
+/// By the id or the number that names them.
+type Orders = BTreeMap<String, LabelOrder>;
+
+/// The id of the text that says why an order gets no label.
+fn reason_of(obstacle: LabelObstacle) -> &'static str {
+    match obstacle {
+        LabelObstacle::Cancelled => "labels-cancelled",
+        LabelObstacle::PickUp => "labels-pick-up",
+        LabelObstacle::Shipped => "labels-shipped",
+        LabelObstacle::Unpaid => "labels-unpaid",
+        LabelObstacle::Held => "labels-held",
+        _ => "labels-no-shipping",
+    }
+}
+
+async fn read(
+    reader: &Reader<'_>,
+    names: &[String],
+    with_weights: bool,
+) -> Result<Orders, ReadError> {
+    let mut orders = Orders::new();
+    for names in names.chunks(MAX_LABEL_ORDERS) {
+        let request = json!(LabelsRequest::new(names.to_vec(), with_weights));
+        let found = reader.query("shipping-labels/preview", &request).await?;
+        orders.extend(found.parse::<LabelOrders>()?.orders);
+    }
+    Ok(orders)
+}
+
+/// The orders that a form or a query names, in its sequence.
+async fn selected(reader: &Reader<'_>, ids: &[String]) -> Result<Vec<LabelOrder>, ReadError> {
+    if ids.len() > MAX_SELECTED {
+        let reason = t!("refused-too-many-orders", most = MAX_SELECTED);
+        return Err(invalid("items", &reason).into());
+    }
+    let mut orders = read(reader, ids, true).await?;
+    Ok(ids.iter().filter_map(|id| orders.remove(id)).collect())
+}
+
+fn ids_in(fields: &[(String, String)]) -> Vec<String> {
+    let items = fields.iter().filter(|(name, _)| name.starts_with("items"));
+    items.map(|(_, id)| id.clone()).collect()
+}
+
+/// Also returns whether there are more.
+async fn unshipped(reader: &Reader<'_>) -> Result<(Vec<String>, bool), ReadError> {
+    let mut ids = Vec::new();
+    let mut cursor = String::new();
+    for _ in 0..MAX_SELECTED / 200 {
+        let page: Page<OrderSummary> = reader.read(&format!("{UNSHIPPED}{cursor}")).await?;
+        ids.extend(page.items.iter().map(|order| order.id.to_string()));
+        let Some(next) = page.next_cursor else {
+            return Ok((ids, false));
+        };
+        cursor = format!("&cursor={next}");
+    }
+    Ok((ids, true))
+}
+
+/// What the file for the selected orders would have. Without a selection, it has all unshipped ones.
+pub(crate) async fn preview_export(
+    reader: &Reader<'_>,
+    query: &[(String, String)],
+) -> Result<Value, ReadError> {
+    let (ids, has_more) = match ids_in(query) {
+        ids if ids.is_empty() => unshipped(reader).await?,
+        ids => (ids, false),
+    };
+    let orders = selected(reader, &ids).await?;
+    Ok(model(&export::Export::of(&orders).preview(has_more)))
+}
+
+/// `POST /orders/labels.csv` with the ids of the orders.
+pub(crate) async fn download(
+    State(services): State<Arc<Services>>,
+    Context(context): Context,
+    headers: HeaderMap,
+    form: Bytes,
+) -> Response {
+    if let Err(problem) = cookie::require_same_origin(&headers) {
+        return problem.into_response();
+    }
+    let staff = match exporter(&services, &context, &headers).await {
+        Ok(staff) => staff,
+        Err(response) => return response,
+    };
+    let reader = Reader {
+        services: &services,
+        context: &context,
+        staff,
+        values: BTreeMap::new(),
+    };
+    let fields: Vec<(String, String)> = form_urlencoded::parse(&form).into_owned().collect();
+    let orders = match selected(&reader, &ids_in(&fields)).await {
+        Ok(orders) => orders,
+        Err(error) => return error.into_response(),
+    };
+    let home = reader.home().await;
+    let style = export::Style {
+        zone: home.zone,
+        is_in_ounces: home
+            .country
+            .is_some_and(|country| country.weight == WeightUnit::Ounce),
+    };
+    // Programs read this file, so it has commas and no byte order mark in every language.
+    let mut sheet = csv::Writer::from_writer(Vec::new());
+    let written = export::Export::of(&orders).write(&mut sheet, &style);
+    file(written, sheet, "shipping-labels.csv")
+}
+
+/// An error says what is wrong with the file.
+async fn uploaded_rows(mut parts: Multipart) -> Result<Vec<import::FileRow>, String> {
+    let broken = || t!("refused-broken-file");
+    let part = parts.next_field().await.ok().flatten().ok_or_else(broken)?;
+    let upload = read_file(part).await.map_err(|_| broken())?;
+    if upload.len() > MAX_UPLOAD_BYTES {
+        return Err(t!("labels-large-file"));
+    }
+    let rows = tokio::task::spawn_blocking(move || import::read(&upload)).await;
+    rows.map_err(|_| broken())?.map_err(|error| error.text())
+}
+
+/// Shows what a file of tracking numbers would ship. The page's form then ships it.
+pub(crate) async fn preview_import(
+    State(services): State<Arc<Services>>,
+    Context(context): Context,
+    matched: MatchedPath,
+    parameters: RawPathParams,
+    uri: Uri,
+    headers: HeaderMap,
+    parts: Multipart,
+) -> Response {
+    if let Err(problem) = cookie::require_same_origin(&headers) {
+        return problem.into_response();
+    }
+    let staff = match session::staff(&services, &context, &headers).await {
+        Ok(staff) => staff,
+        Err(response) => return response,
+    };
+    let variable = match uploaded_rows(parts).await {
+        Ok(rows) => {
+            let reader = Reader {
+                services: &services,
+                context: &context,
+                staff,
+                values: BTreeMap::new(),
+            };
+            let names = import::names(&rows);
+            match read(&reader, &names, false).await {
+                Ok(orders) => ("plan", model(&import::plan(&rows, &orders, MAX_SELECTED))),
+                Err(error) => return error.into_response(),
+            }
+        }
+        Err(mistake) => ("mistake", Value::from(mistake)),
+    };
+    let route = (matched, parameters, uri);
+    pages::show_with((services, context), route, None, headers, vec![variable]).await
+}
