@@ -73,6 +73,7 @@ current-total = Aktuelle Summe
 amount-due = Offener Betrag
 show-order = Bestellung ansehen
 why = Sie erhalten diese Nachricht, weil jemand Ihre Adresse für eine Bestellung angegeben hat.
+questions = Fragen? Antworten Sie einfach auf diese E-Mail.
 stop = Das war ich nicht: keine Nachrichten zu Bestellungen mehr
 
 # Status einer Bestellung
@@ -164,6 +165,22 @@ part-return-requested-subject = Eine Rücksendung zur Bestellung { $number } bei
 part-return-requested-lead = Jemand schickt diese Artikel an Ihre Rücksendeadresse.
 part-return-requested-note = Tragen Sie sie im Dashboard ein, sobald sie ankommen. Dann wird das Geld erstattet.
 part-due = Zugesagte Ankunft bis
+
+# Messages to the merchant
+merchant-ordered-subject = Neue Bestellung { $number } von { $name }: { $total }
+merchant-ordered-lead = { $name } hat diese Artikel bestellt.
+merchant-ordered-note = Sie können diese E-Mails im Dashboard unter Einstellungen, Nachrichten abschalten.
+merchant-cancelled-subject = Stornierung zur Bestellung { $number }
+merchant-cancelled-lead = Diese Artikel für { $name } wurden storniert. Versenden Sie sie nicht.
+merchant-cancelled-note = Sie können diese E-Mails im Dashboard unter Einstellungen, Nachrichten abschalten.
+merchant-return-requested-subject = Rücksendung zur Bestellung { $number } angemeldet
+merchant-return-requested-lead = { $name } möchte diese Artikel zurückgeben. Erfassen Sie die Rücksendung im Dashboard, wenn sie ankommt.
+merchant-return-requested-note = Sie können diese E-Mails im Dashboard unter Einstellungen, Nachrichten abschalten.
+merchant-waits = Der Kunde zahlt per Überweisung. Versenden Sie erst, wenn Sie die Zahlung erfasst haben.
+merchant-pick-up = Der Kunde holt die Bestellung ab.
+merchant-withdrawal = Der Kunde hat den Vertrag widerrufen.
+merchant-contact = Kunde
+merchant-reply = Antworten Sie auf diese E-Mail, um dem Kunden zu schreiben.
 
 # Messages to a seller about a decision of the shop
 seller-reason = Unser Grund: { $reason }

@@ -73,6 +73,7 @@ current-total = Current total
 amount-due = Amount due
 show-order = View order
 why = You received this message because someone entered your address for an order.
+questions = Questions? Reply to this email.
 stop = This was not me: unsubscribe from order notifications
 
 # Status of an order
@@ -164,6 +165,22 @@ part-return-requested-subject = A return for order { $number } at { $shop }
 part-return-requested-lead = A customer is sending these items back to your return address.
 part-return-requested-note = Record them in the dashboard when they arrive. The customer is then refunded.
 part-due = Promised to arrive by
+
+# Messages to the merchant
+merchant-ordered-subject = New order { $number } from { $name }: { $total }
+merchant-ordered-lead = { $name } has ordered these items.
+merchant-ordered-note = You can turn these emails off in the dashboard, under Settings, Notifications.
+merchant-cancelled-subject = Cancellation for order { $number }
+merchant-cancelled-lead = These items for { $name } were canceled. Do not ship them.
+merchant-cancelled-note = You can turn these emails off in the dashboard, under Settings, Notifications.
+merchant-return-requested-subject = Return request for order { $number }
+merchant-return-requested-lead = { $name } wants to return these items. Record the return in the dashboard when they arrive.
+merchant-return-requested-note = You can turn these emails off in the dashboard, under Settings, Notifications.
+merchant-waits = The customer pays by bank transfer. Ship only after you have recorded the payment.
+merchant-pick-up = The customer picks up the order.
+merchant-withdrawal = The customer has withdrawn from the contract.
+merchant-contact = Customer
+merchant-reply = Reply to this email to write to the customer.
 
 # Messages to a seller about a decision of the shop
 seller-reason = Our reason: { $reason }

@@ -13,6 +13,7 @@ use tokio::{
 
 use crate::{
     business::CurrentBusiness,
+    merchant::MerchantNews,
     orders::Orders,
     queue::{Claimed, Party},
     template,
@@ -49,7 +50,11 @@ impl<'a> Batch<'a> {
     ) -> Self {
         let mut request = OrdersToTellRequest::default();
         for message in messages.iter().filter(|message| !message.is_expired) {
-            let id = OrderId::deserialize(&message.data["order_id"]).ok();
+            let field = match MerchantNews::parse(&message.kind) {
+                Some(_) => "order",
+                None => "order_id",
+            };
+            let id = OrderId::deserialize(&message.data[field]).ok();
             if message.party == Party::Push {
                 request.if_with_browsers.extend(id);
             } else {

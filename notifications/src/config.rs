@@ -45,6 +45,9 @@ pub struct ServeArgs {
     /// me"
     #[arg(long, env = "PUBLIC_URL", default_value = "http://localhost")]
     pub public_url: String,
+    /// Address of the dashboard for browsers. E-mails to the merchant link to their orders there
+    #[arg(long, env = "ADMIN_URL")]
+    pub(crate) admin_url: Option<String>,
     /// Mail server: smtps://USER:PASSWORD@HOST, smtp://USER:PASSWORD@HOST:587 with STARTTLS, or
     /// smtp://HOST:PORT without encryption
     #[arg(long, env = "SMTP_URL", hide_env_values = true)]

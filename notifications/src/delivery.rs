@@ -20,6 +20,7 @@ use crate::{
     kind::{BACK_IN_STOCK, CHECKOUT_OPT_IN, CODE, Kind, MESSAGE, NEWSLETTER, WITHDRAWAL_NOTICE},
     letter::{Facts, Letter, OrderSummary, withdrawal_of},
     look::Look,
+    merchant::{MerchantFacts, MerchantNews},
     orders::Orders,
     provider::{Providers, SendError},
     queue::{Claimed, CodeData, Party, Queue},
@@ -42,6 +43,7 @@ pub(crate) struct Delivery {
     pub(crate) business: CurrentBusiness,
     /// Without a slash at its end.
     pub(crate) public_url: String,
+    pub(crate) admin_url: Option<String>,
     pub(crate) lease: Duration,
 }
 
@@ -78,6 +80,9 @@ impl Delivery {
         let shop = brand.name.as_str();
         if let Some(news) = PartNews::parse(&message.kind) {
             return self.attempt_part(batch, message, shop, news).await;
+        }
+        if let Some(news) = MerchantNews::parse(&message.kind) {
+            return self.attempt_merchant(batch, message, shop, news).await;
         }
         let kind = Kind::parse(&message.kind);
         if kind.is_some() || !message.data["order_id"].is_null() {
@@ -189,6 +194,28 @@ impl Delivery {
         };
         let texts = &*batch.texts(&message.kind, language).await;
         let letter = Letter::part(texts, shop, news.as_str(), &part, &facts);
+        self.send(message, &to, letter, None).await
+    }
+
+    /// The dashboard turns these off, so they have no link that stops them, and no daily limit.
+    async fn attempt_merchant(
+        &self,
+        batch: &Batch<'_>,
+        message: &Claimed,
+        shop: &str,
+        news: MerchantNews,
+    ) -> Result<&'static str, Failure> {
+        let facts = MerchantFacts::deserialize(&message.data)?;
+        let business = self.business.get().await.map_err(Failure::Later)?;
+        let Ok(to) = Target::parse(&Recipient::Email(business.email)) else {
+            return Ok("no-email");
+        };
+        let Some(order) = batch.order(facts.order).await.map_err(Failure::Later)? else {
+            return Ok("no-order");
+        };
+        let texts = &*batch.texts(&message.kind, &message.language).await;
+        let about = (&order.detail, &facts);
+        let letter = Letter::for_merchant(texts, shop, news, about, self.admin_url.as_deref());
         self.send(message, &to, letter, None).await
     }
 
@@ -345,6 +372,7 @@ impl Delivery {
         if let Ok(business) = self.business.get().await {
             letter.look.business = business;
         }
+        letter.add_footer();
         match self.providers.send(message.id, to, &letter).await {
             Ok(()) => {
                 if is_requested && let Err(error) = self.stop_list.release(to).await {

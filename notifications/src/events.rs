@@ -14,8 +14,10 @@ use storefront_service::{
 use time::OffsetDateTime;
 
 use crate::{
+    business::CurrentBusiness,
     kind::{CHECKOUT_OPT_IN, Kind},
     letter::Facts,
+    merchant::{self, MerchantNotifications},
     queue::{EventMessage, Queue},
     seller_part,
 };
@@ -87,9 +89,31 @@ fn opt_in(event: &Event, now: OffsetDateTime) -> Option<EventMessage> {
     })
 }
 
+/// Returns the messages that the merchant wants.
+async fn to_merchant(
+    events: &[Event],
+    business: &CurrentBusiness,
+    queue: &Queue,
+) -> Result<Vec<EventMessage>, sqlx::Error> {
+    let now = OffsetDateTime::now_utc();
+    let mut all = Vec::new();
+    for event in events {
+        let expires_at = event.time + MESSAGE_TTL;
+        all.extend(merchant::message(event, expires_at).filter(|_| expires_at > now));
+    }
+    // While `orders` has never answered, the delivery finds out whether there is an address.
+    if all.is_empty() || business.get().await.is_ok_and(|known| known.email.is_empty()) {
+        return Ok(Vec::new());
+    }
+    let chosen = MerchantNotifications::read(&queue.sql).await?;
+    all.retain(|(news, _)| chosen.wants(*news));
+    Ok(all.into_iter().map(|(_, message)| message).collect())
+}
+
 pub(crate) struct Events {
     pub(crate) stream: EventStream,
     pub(crate) queue: Queue,
+    pub(crate) business: CurrentBusiness,
     pub(crate) region: String,
     pub(crate) language: String,
     pub(crate) readiness: Readiness,
@@ -127,7 +151,7 @@ impl Events {
         let Some(batch) = self.stream.after(position).await? else {
             return Ok(());
         };
-        let mut messages = Vec::new();
+        let mut messages = to_merchant(&batch.events, &self.business, &self.queue).await?;
         for event in &batch.events {
             let now = OffsetDateTime::now_utc();
             messages.extend(opt_in(event, now));

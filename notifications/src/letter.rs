@@ -3,6 +3,8 @@
 //! Nobody proved that an order's contact belongs to the shopper. So a message about an order has no
 //! name, address or phone number.
 
+mod merchant;
+
 use std::sync::LazyLock;
 
 use minijinja::{Environment, Error, Value, value::Serde};
@@ -17,6 +19,7 @@ use storefront_types::{Currency, Money, OrderId, Sku};
 use texts::zone::Zone;
 use time::OffsetDateTime;
 
+use self::merchant::ReplyTo;
 use crate::{
     advice::Advice,
     kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, WITHDRAWAL_NOTICE},
@@ -297,6 +300,11 @@ pub(crate) struct Letter {
     note: Option<String>,
     stop: Option<Link>,
     documents: Vec<Document>,
+    reply_hint: Option<String>,
+    /// The lines of the business's name, address and contact.
+    footer: Vec<String>,
+    #[serde(skip)]
+    reply_to: ReplyTo,
     #[serde(skip)]
     pub(crate) sms: String,
     /// The link with which mail programs stop messages like this one (RFC 8058).
@@ -409,6 +417,9 @@ impl Letter {
                 url,
             }),
             documents: Vec::new(),
+            reply_hint: None,
+            footer: Vec::new(),
+            reply_to: ReplyTo::Business,
             unsubscribe: None,
         }
     }
@@ -492,6 +503,9 @@ impl Letter {
             note: Some(text("note")),
             stop: None,
             documents: Vec::new(),
+            reply_hint: None,
+            footer: Vec::new(),
+            reply_to: ReplyTo::Business,
             unsubscribe: None,
             sms: String::new(),
         }

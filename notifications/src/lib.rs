@@ -20,6 +20,7 @@ mod kind;
 mod letter;
 mod look;
 mod mail_check;
+mod merchant;
 mod newsletter;
 mod orders;
 mod phone_contacts;

@@ -74,23 +74,26 @@ pub async fn serve(
         push,
     };
     let webhooks = Webhooks::new(queue.sql.clone(), args.allow_private_webhooks)?;
+    let orders = Orders::new(&args.orders);
+    let business = CurrentBusiness::new(orders.clone());
     let events = Events {
         stream: EventStream::new(&args.redis_url, args.region.as_str(), &args.orders)?,
         queue: queue.clone(),
+        business: business.clone(),
         region: args.region.to_string(),
         language: args.order_language.clone(),
         readiness: readiness.clone(),
     };
-    let orders = Orders::new(&args.orders);
     let delivery = Arc::new(Delivery {
         admission: Admission::new(queue.sql.clone()),
         queue,
-        business: CurrentBusiness::new(orders.clone()),
+        business,
         orders,
         stop_list,
         providers,
         brand,
         public_url: args.public_url.trim_end_matches('/').to_owned(),
+        admin_url: args.admin_url.clone(),
         // Reading the order and sending the message each have a time limit below this.
         lease: 3 * args.send_timeout(),
     });

@@ -74,6 +74,7 @@ fn messages() -> OpenApiRouter<Queue> {
         .routes(routes!(list, write))
         .routes(routes!(show))
         .routes(routes!(send_again))
+        .merge(crate::merchant::routes())
 }
 
 /// The OpenAPI 3.1 document of the admin API.

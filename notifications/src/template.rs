@@ -320,10 +320,13 @@ async fn preview(
     let own = checked(&name, &texts, given)?;
     let brand = templates.brand.get(&background_context()).await;
     let letter = Letter::sample(&with_own(texts, &name, own), &brand.name, &name);
+    let business = templates.business.get().await.unwrap_or_default();
     let html = letter
         .and_then(|mut letter| {
             // The dashboard serves uploaded images itself.
             letter.look = Look::new(&brand, "");
+            letter.look.business = business;
+            letter.add_footer();
             letter.html().ok()
         })
         .ok_or(ProblemType::Internal)

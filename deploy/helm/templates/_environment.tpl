@@ -89,6 +89,7 @@ REDIS_URL: {{ .Values.redis.url }}
 ORDERS: {{ include "storefront.addresses" (list . "orders" 8000) }}
 CATALOG: {{ include "storefront.addresses" (list . "catalog" 8000) }}
 PUBLIC_URL: {{ .Values.shop.url }}
+ADMIN_URL: {{ .Values.shop.adminUrl }}
 TOKEN_KEYS_FILE: /secrets/token-keys/token-keys.json
 {{- with (.Values.mail).from }}
 MAIL_FROM: {{ quote . }}

@@ -145,6 +145,7 @@ async fn receive_sms(
         subject: String::new(),
         text: sms.body,
         html: None,
+        reply_to: None,
         at: OffsetDateTime::now_utc(),
     });
     (StatusCode::CREATED, Json(answer)).into_response()

@@ -22,6 +22,8 @@ pub struct Message {
     pub text: String,
     /// `None` for an SMS.
     pub html: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reply_to: Option<String>,
     #[serde(with = "time::serde::rfc3339")]
     pub at: OffsetDateTime,
 }
@@ -61,6 +63,7 @@ impl Messages {
         };
         // The parser also converts plain text to HTML, so check what the e-mail contains.
         let has_html = email.html_part(0).is_some_and(|part| part.is_text_html());
+        let reply_to = email.reply_to().and_then(|all| all.first()?.address());
         for to in recipients {
             self.add(Message {
                 to: to.clone(),
@@ -70,6 +73,7 @@ impl Messages {
                     .body_html(0)
                     .filter(|_| has_html)
                     .map(|html| html.into_owned()),
+                reply_to: reply_to.map(str::to_owned),
                 at: OffsetDateTime::now_utc(),
             });
         }

@@ -102,6 +102,11 @@ impl MailServer {
             .subject(&letter.subject)
             .message_id(Some(format!("<{id}@{}>", self.from.email.domain())))
             .raw_header(automatic);
+        let reply_to = letter.reply_address();
+        let message = match reply_to.and_then(|address| address.parse::<Address>().ok()) {
+            Some(address) => message.reply_to(Mailbox::new(None, for_servers(&address))),
+            None => message,
+        };
         let message = match &letter.unsubscribe {
             Some(url) => {
                 let one_click = (

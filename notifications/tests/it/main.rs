@@ -5,6 +5,7 @@
 mod bank_accounts;
 mod brand;
 mod catching_up;
+mod merchant;
 mod messages;
 mod newsletter;
 mod nightly;

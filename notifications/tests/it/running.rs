@@ -43,6 +43,7 @@ type Outbox = Arc<Mutex<Vec<String>>>;
 pub(crate) struct Running {
     pub(crate) new_ibans: Notices,
     pub(crate) voided_payments: Notices,
+    pub(crate) business: Arc<Mutex<Value>>,
     database_url: String,
     redis: TestRedis,
     orders: Orders,
@@ -163,6 +164,10 @@ async fn told(State(notices): State<Notices>, Path(id): Path<String>) {
     notices.lock().unwrap().retain(|notice| notice["id"] != id);
 }
 
+async fn public_business(State(business): State<Arc<Mutex<Value>>>) -> Json<Value> {
+    Json(business.lock().unwrap().clone())
+}
+
 async fn stock(State(orders): State<Orders>, Json(request): Json<StockRequest>) -> Json<Value> {
     let orders = orders.lock().unwrap();
     Json(
@@ -210,6 +215,7 @@ impl Running {
         };
         let new_ibans = Notices::default();
         let voided_payments = Notices::default();
+        let business = Arc::new(Mutex::new(json!(orders_api::PublicBusiness::default())));
         let app = Router::new()
             .route("/internal/v1/orders/{id}", get(order))
             .route(paths::INTERNAL_PART, get(part))
@@ -231,6 +237,10 @@ impl Running {
                 paths::VOIDED_PAYMENTS,
                 get(untold).with_state(voided_payments.clone()),
             )
+            .route(
+                paths::PUBLIC_BUSINESS,
+                get(public_business).with_state(business.clone()),
+            )
             .route("/internal/v1/stock", post(stock))
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());
@@ -244,6 +254,7 @@ impl Running {
             outbox,
             new_ibans,
             voided_payments,
+            business,
             requests_for_orders,
             mailbox_http,
             mailbox: Client::new(mailbox_http),

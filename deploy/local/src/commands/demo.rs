@@ -72,6 +72,7 @@ impl Nodes<'_> {
                 let sms = self.reach_stand_in(of, MAILBOX, "", http)?;
                 vec![
                     ("PUBLIC_URL", shop),
+                    ("ADMIN_URL", dashboard),
                     ("SMTP_URL", format!("smtp://{smtp}")),
                     ("SMS_URL", format!("http://{sms}")),
                     ("SMS_ACCOUNT", "AClocal".to_owned()),
