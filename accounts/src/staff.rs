@@ -5,6 +5,7 @@ mod changes;
 mod customer_import;
 mod customers;
 mod key_command;
+mod own;
 mod people;
 mod personal_data;
 mod role;
@@ -37,6 +38,10 @@ fn guarded() -> OpenApiRouter<Arc<Accounts>> {
     OpenApiRouter::new()
         .routes(routes!(people::list, people::invite))
         .routes(routes!(people::change_role, people::remove))
+        .routes(routes!(own::show_own))
+        .routes(routes!(own::set_details))
+        .routes(routes!(own::invite_self))
+        .routes(routes!(own::remove_passkey))
         .routes(routes!(sessions::list, sessions::end_all))
         .routes(routes!(sessions::end_one))
         .routes(routes!(access::list))

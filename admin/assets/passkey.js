@@ -1,4 +1,4 @@
-// Signs staff in with a passkey, or adds the first one of an invited colleague.
+// Signs staff in with a passkey, or adds one with an invitation.
 (() => {
   const button = document.querySelector("[data-secret]");
   const toBytes = (text) => Uint8Array.from(atob(text.replace(/-/g, "+").replace(/_/g, "/")), (c) => c.charCodeAt(0));
@@ -25,6 +25,7 @@
     const { publicKey } = options;
     publicKey.challenge = toBytes(publicKey.challenge);
     if (publicKey.user) publicKey.user.id = toBytes(publicKey.user.id);
+    for (const known of publicKey.excludeCredentials ?? []) known.id = toBytes(known.id);
     const credential = await (invitation ? navigator.credentials.create({ publicKey }) : navigator.credentials.get({ publicKey }));
     await send(`${kind}/finish`, { ...body, id, credential: json(credential) });
     location.assign("/");

@@ -45,6 +45,7 @@ templates! {
     "products.html", "quote_hook.html", "refused.html", "results.html", "reviews.html", "roles.html", "sales.html",
     "order_refunds.html", "refund_preview.html",
     "labels.html", "tracking_import.html",
+    "account.html", "own_invitation.html", "merchant_notifications.html",
     "search.html", "secret.html", "seller.html", "seller_macros.html", "sellers.html",
     "settings.html", "setup.html", "shop.html", "sign_in.html", "sign_ins.html", "sign_up.html", "staff.html",
     "stock.html", "stocks.html", "sub_orders.html", "tax.html", "taxes.html", "tracking.html",

@@ -90,6 +90,14 @@ pub mod paths {
         pub const SIGN_OUT: &str = "/admin/v1/sign-out";
         pub const STAFF: &str = "/admin/v1/staff";
         pub const COLLEAGUE: &str = "/admin/v1/staff/{id}";
+        /// `GET`: the caller's name, e-mail address and passkeys.
+        pub const ME: &str = "/admin/v1/me";
+        /// `POST`.
+        pub const MY_DETAILS: &str = "/admin/v1/me/details";
+        /// `POST`: returns an invitation to add a passkey.
+        pub const MY_INVITATION: &str = "/admin/v1/me/invitation";
+        /// `DELETE`.
+        pub const MY_PASSKEY: &str = "/admin/v1/me/passkeys/{id}";
         /// `GET`: [`crate::ColleagueSessions`], `DELETE`.
         pub const COLLEAGUE_SESSIONS: &str = "/admin/v1/staff/{id}/sessions";
         /// `DELETE`.

@@ -67,9 +67,16 @@ pub(crate) async fn start_invitation(
     StrictJson(InvitationRequest { invitation }): StrictJson<InvitationRequest>,
 ) -> Answer {
     let (id, name, email) = invited(&accounts.sql, &invitation).await?;
+    // A device would otherwise replace the passkey that it has, and the colleague would have no spare.
+    let known = sqlx::query_scalar::<_, Vec<u8>>(
+        "select credential_id from staff_passkey where staff_id = $1",
+    );
+    let known = known.bind(id).fetch_all(&accounts.sql).await;
+    let known = known.map_err(|error| database_error(&error))?;
+    let known = (!known.is_empty()).then_some(known);
     let started = accounts
         .staff_webauthn
-        .start_passkey_registration(id, &email, &name, None);
+        .start_passkey_registration(id, &email, &name, known);
     let (options, state) = started.map_err(|_| Problem::new(ProblemType::Internal))?;
     let mut options = accounts.named_options(&options).await;
     options["publicKey"]["authenticatorSelection"]["residentKey"] = "required".into();
@@ -85,7 +92,7 @@ pub(crate) async fn finish_invitation(
     StrictJson(response): StrictJson<InvitationResponse>,
 ) -> Answer {
     let origin = Origin::of(&headers);
-    let staff = accept_invitation(&accounts, response).await;
+    let staff = accept_invitation(&accounts, response, &origin.device).await;
     accounts.begin_staff_session(staff, None, &origin).await
 }
 
@@ -93,6 +100,7 @@ pub(crate) async fn finish_invitation(
 async fn accept_invitation(
     accounts: &Accounts,
     response: InvitationResponse,
+    device: &str,
 ) -> Result<Uuid, ProblemResponse> {
     let InvitationResponse {
         invitation,
@@ -114,11 +122,12 @@ async fn accept_invitation(
             return Ok(false);
         }
         let save = sqlx::query(
-            "insert into staff_passkey (credential_id, staff_id, key) values ($1, $2, $3)",
+            "insert into staff_passkey (credential_id, staff_id, key, device) values ($1, $2, $3, $4)",
         );
         save.bind(key.cred_id().as_slice())
             .bind(staff)
             .bind(Json(&key))
+            .bind(device)
             .execute(&mut *transaction)
             .await?;
         transaction.commit().await.map(|()| true)
@@ -462,7 +471,8 @@ pub async fn create_owner(args: &CreateOwnerArgs) -> anyhow::Result<()> {
     let pool = database::pool(&args.database.url)?;
     database::migrate(&pool).await?;
     let mut sql = pool.begin().await?;
-    let has_owner = "select exists (select from staff join staff_passkey on staff_id = staff.id where role = 'owner')";
+    let has_owner = "select exists (select from staff where role = 'owner' and (
+        id in (select staff_id from staff_passkey) or id in (select staff_id from staff_invitation where is_recovery)))";
     let invitation = if args.again {
         invite_again(&mut sql, &args.email).await?
     } else if sqlx::query_scalar::<_, bool>(has_owner)
@@ -488,6 +498,11 @@ pub async fn create_owner(args: &CreateOwnerArgs) -> anyhow::Result<()> {
         .await?
     };
     sql.commit().await?;
+    if args.again {
+        eprintln!(
+            "The owner's old passkeys and sessions have ended. Open this link within a day to add a new passkey:"
+        );
+    }
     println!(
         "{}/invitation?secret={invitation}",
         args.admin_url.trim_end_matches('/')
@@ -502,7 +517,7 @@ async fn invite_again(sql: &mut PgConnection, email: &str) -> anyhow::Result<Str
         "select id, email from staff where role = 'owner' order by email",
     );
     let owners = owners.fetch_all(&mut *sql).await?;
-    let named = owners.iter().find(|(_, known)| known == email);
+    let named = owners.iter().find(|(_, known)| known.eq_ignore_ascii_case(email));
     let id = match (named, &owners[..]) {
         (Some((id, _)), _) | (None, [(id, _)]) => *id,
         (None, []) => {
@@ -519,5 +534,8 @@ async fn invite_again(sql: &mut PgConnection, email: &str) -> anyhow::Result<Str
     ] {
         sqlx::query(end).bind(id).execute(&mut *sql).await?;
     }
-    Ok(invite(sql, id).await?)
+    let invitation = invite(sql, id).await?;
+    let mark = sqlx::query("update staff_invitation set is_recovery = true where staff_id = $1");
+    mark.bind(id).execute(sql).await?;
+    Ok(invitation)
 }

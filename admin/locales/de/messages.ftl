@@ -16,6 +16,17 @@ message-part-ordered = An einen Verkäufer: neue Bestellung
 message-part-paid = An einen Verkäufer: das Geld ist da
 message-part-cancelled = An einen Verkäufer: Stornierung
 message-part-return-requested = An einen Verkäufer: Rücksendung
+message-merchant-ordered = An Sie: neue Bestellung
+message-merchant-cancelled = An Sie: Stornierung
+message-merchant-return-requested = An Sie: angemeldete Rücksendung
+logged-merchant-notifications = E-Mails an den Händler
+messages-to-you = E-Mails an Sie
+messages-to-you-address = Sie gehen an { $email }, die Adresse <a href="/settings/business">Ihres Unternehmens</a>. Dorthin gehen auch die Antworten der Kunden.
+messages-to-you-no-address = Tragen Sie die E-Mail-Adresse <a href="/settings/business">Ihres Unternehmens</a> ein, um diese E-Mails und die Antworten Ihrer Kunden zu bekommen.
+messages-to-you-when = E-Mail an mich bei
+messages-to-you-order = einer neuen Bestellung
+messages-to-you-cancellation = einer Stornierung
+messages-to-you-return = einer angemeldeten Rücksendung
 message-payment-voided = Verspätete Zahlung wurde storniert
 message-back-in-stock = Produkt wieder lieferbar
 message-newsletter = Bestätigung der Newsletter-Anmeldung

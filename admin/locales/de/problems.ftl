@@ -160,6 +160,7 @@ problem-invitation_expired = die Einladung wurde schon verwendet oder ist abgela
 problem-invalid_view_query = diese Ansicht hat zu viele Filter; entfernen Sie einige
 problem-passkey_refused = dieser Passkey öffnet hier kein Konto; versuchen Sie es noch einmal, oder melden Sie sich mit einem Code an
 problem-too_many_passkeys = ein Konto hat höchstens 20 Passkeys; entfernen Sie zuerst einen
+problem-last_staff_passkey = dies ist Ihr einziger Passkey; fügen Sie zuerst einen weiteren hinzu
 
 ## catalog
 

@@ -31,6 +31,23 @@ staff-key-example = Lager
 staff-valid-for-days = Gültigkeit in Tagen
 staff-create = Anlegen
 
+## account.html, own_invitation.html
+
+account-title = Ihr Konto
+account-link = Name, E-Mail und Passkeys
+account-missing = Tragen Sie Ihren Namen und Ihre E-Mail-Adresse ein. Der Shop schreibt Ihnen dorthin, wenn er ein Problem hat.
+account-enter = Name und E-Mail eintragen
+account-owner-email = Inhaber bekommen an diese Adresse eine E-Mail, wenn der Shop ein Problem hat. Kunden sehen sie nie.
+account-passkeys = Passkeys
+account-added = hinzugefügt am { $time }
+account-spare-help = Mit einem Passkey auf einem zweiten Gerät können Sie sich auch anmelden, wenn Sie eines verlieren.
+account-add-passkey = Ersatz-Passkey hinzufügen
+account-open-link = Öffnen Sie diesen Link auf Ihrem anderen Gerät. Er gilt einmal, einen Tag lang. Wer ihn hat, kann sich als Sie anmelden.
+account-use-this-browser = Sicherheitsschlüssel oder Telefon hier hinzufügen
+account-locked-out = Passkey verloren?
+account-locked-out-owner = Inhaber: Führen Sie auf dem Server des Shops <code>storefront invite-owner</code> aus, und öffnen Sie den ausgegebenen Link.
+account-locked-out-staff = Team: Bitten Sie einen Inhaber, Sie zu entfernen und neu einzuladen.
+
 ## roles.html
 
 staff-see-dashboard-as-your = Sehen Sie das Dashboard so, wie Ihr Team es sieht
@@ -102,7 +119,7 @@ staff-add-passkey-to-this = Richten Sie auf diesem Gerät einen Passkey ein. Dam
 staff-use-passkey-that-you = Verwenden Sie den Passkey, den Sie bei Ihrer Einladung eingerichtet haben.
 staff-add-passkey = Passkey einrichten
 staff-use-passkey = Mit Passkey anmelden
-staff-passkey-was-not-added = Der Passkey wurde nicht eingerichtet. Bitte versuchen Sie es noch einmal. Eine Einladung gilt einmal und einen Tag lang.
+staff-passkey-was-not-added = Der Passkey wurde nicht eingerichtet. Bitte versuchen Sie es noch einmal. Eine Einladung gilt einmal und einen Tag lang, und ein Gerät hat nur einen Passkey für Sie.
 staff-this-passkey-did-not = Dieser Passkey hat nicht funktioniert. Bitte versuchen Sie es noch einmal.
 staff-passkeys-need-javascript-please = Passkeys brauchen JavaScript. Bitte schalten Sie es ein.
 staff-api-key = API-Schlüssel

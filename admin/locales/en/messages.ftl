@@ -16,6 +16,17 @@ message-part-ordered = To a seller: new order
 message-part-paid = To a seller: payment received
 message-part-cancelled = To a seller: cancellation
 message-part-return-requested = To a seller: return
+message-merchant-ordered = To you: new order
+message-merchant-cancelled = To you: cancellation
+message-merchant-return-requested = To you: return request
+logged-merchant-notifications = emails to the merchant
+messages-to-you = Emails to you
+messages-to-you-address = They go to { $email }, the address of <a href="/settings/business">your business</a>. Customers' replies go there too.
+messages-to-you-no-address = Enter the email address of <a href="/settings/business">your business</a> to get these emails, and your customers' replies.
+messages-to-you-when = Send me an email for
+messages-to-you-order = a new order
+messages-to-you-cancellation = a cancellation
+messages-to-you-return = a return request
 message-payment-voided = Late payment was canceled
 message-back-in-stock = Product is back in stock
 message-newsletter = Subscription confirmation

@@ -31,6 +31,23 @@ staff-key-example = Warehouse
 staff-valid-for-days = Expires after (days)
 staff-create = Create
 
+## account.html, own_invitation.html
+
+account-title = Your account
+account-link = Name, email and passkeys
+account-missing = Tell us your name and email address. The shop writes to you there when it has a problem.
+account-enter = Enter name and email
+account-owner-email = Owners get an email at this address when the shop has a problem. Customers never see it.
+account-passkeys = Passkeys
+account-added = added { $time }
+account-spare-help = With a passkey on a second device, you can still sign in when you lose one.
+account-add-passkey = Add a spare passkey
+account-open-link = Open this link on your other device. It works once, for a day. Whoever has it can sign in as you.
+account-use-this-browser = Add a security key or phone here
+account-locked-out = Lost your passkey?
+account-locked-out-owner = Owners: run <code>storefront invite-owner</code> on the shop's server, and open the link that it prints.
+account-locked-out-staff = Staff: ask an owner to remove you and invite you again.
+
 ## roles.html
 
 staff-see-dashboard-as-your = See the dashboard as your staff see it
@@ -102,7 +119,7 @@ staff-add-passkey-to-this = Add a passkey to this device. You sign in with it fr
 staff-use-passkey-that-you = Use the passkey that you added when you were invited.
 staff-add-passkey = Add a passkey
 staff-use-passkey = Use a passkey
-staff-passkey-was-not-added = The passkey was not added. Please try again. An invitation works once, for a day.
+staff-passkey-was-not-added = The passkey was not added. Please try again. An invitation works once, for a day, and a device holds only one passkey for you.
 staff-this-passkey-did-not = This passkey did not work. Please try again.
 staff-passkeys-need-javascript-please = Passkeys need JavaScript. Please turn it on.
 staff-api-key = API key

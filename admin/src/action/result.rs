@@ -54,6 +54,7 @@ impl Sender<'_> {
         let segments: Vec<&str> = path.split('/').collect();
         Ok(Some(match segments[..] {
             ["staff"] if is_shown => page("secret.html", "invitation"),
+            ["me", "invitation"] if is_shown => page("own_invitation.html", "invitation"),
             ["gift-cards"] if is_shown => page("secret.html", "card"),
             ["shop", "front-end-key"] if is_shown => page("secret.html", "front-end"),
             ["api-keys"] if is_shown => page("secret.html", "key"),

@@ -47,10 +47,10 @@ impl ApiKey {
             format!("--permissions={}", permissions.join(",")),
         ];
         arguments.extend(days.map(|days| format!("--days={days}")));
-        arguments.extend(name.map(|name| format!("--name={name}")));
         tools::run_for_shop(
             "accounts",
             arguments.into_iter().map(OsString::from).collect(),
+            name,
         )
     }
 }

@@ -23,6 +23,7 @@ use crate::{
     build::{self, Programs},
     check, container_secrets, doctor,
     init::Init,
+    invite_owner::InviteOwner,
     logs,
     machines::{self, Apply, Machine},
     package::Package,
@@ -113,6 +114,11 @@ enum Command {
         #[command(flatten)]
         at: Named,
     },
+    /// Let an owner who is locked out of the dashboard back in
+    ///
+    /// Prints a link that adds a new passkey. It works once, for a day. The owner's old passkeys and
+    /// sessions end, because somebody may have found the device. The shop must run.
+    InviteOwner(InviteOwner),
     /// Create a key for the admin API
     #[command(subcommand)]
     ApiKey(ApiKey),
@@ -403,6 +409,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             };
             resume::run(&topology, &decision)
         }
+        Command::InviteOwner(command) => command.run(),
         Command::ApiKey(command) => command.run(),
         Command::RemovePaymentProvider(shop) => {
             let (topology, settings) = match shop.machine()? {

@@ -20,7 +20,7 @@ use crate::{
     topology_dir::TopologyDir,
 };
 
-/// The commands that act on the shop of a launcher. `api-key` and the tools stay with root, because
+/// The commands that act on the shop of a launcher. `api-key`, `invite-owner` and the tools stay with root, because
 /// they write nothing into the shop's folder, and read and write files of the caller.
 const OF_SHOP: [&str; 16] = [
     "backup",

@@ -19,6 +19,7 @@ mod fault_leases;
 mod fault_points;
 mod hand_over;
 mod init;
+mod invite_owner;
 mod inventory_node;
 mod launch;
 mod links;

@@ -270,10 +270,14 @@ pub fn run_tool(tool: &str, arguments: Vec<OsString>) -> anyhow::Result<u8> {
     call.exec(variables)
 }
 
-/// Like [`run_tool`], for a command of the launcher. It fails without a shop.
-pub(crate) fn run_for_shop(tool: &str, arguments: Vec<OsString>) -> anyhow::Result<u8> {
+/// Like [`run_tool`], for a command of the launcher with its `--name`. It fails without a shop.
+pub(crate) fn run_for_shop(
+    tool: &str,
+    arguments: Vec<OsString>,
+    name: Option<String>,
+) -> anyhow::Result<u8> {
     let mut call = Call::new(tool, arguments);
-    call.take_name();
+    call.name = name;
     let variables = call.variables()?;
     call.exec(variables)
 }

@@ -188,7 +188,7 @@ pub(crate) async fn opens_a_shop(program: &Path) {
         started.contains(&format!("{dashboard}/invitation")),
         "{started}"
     );
-    let started = user.succeeds("accounts create-owner");
+    let started = user.succeeds("invite-owner");
     let mut words = started.split_whitespace();
     let invitation = words.find(|word| word.starts_with(&dashboard));
     let mut browser = Browser::open(&shop, &dashboard);

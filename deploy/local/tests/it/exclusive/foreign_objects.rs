@@ -94,7 +94,8 @@ impl Caller {
         let id = Uuid::new_v4();
         let hire = format!(
             "insert into staff (id, name, email, role, seller) values ('{id}', '{name}', '{id}@example.org', 'seller', '{seller}');
-             insert into staff_session (hash, staff_id, id) values (uuid_send('{id}'), '{id}', '{id}')"
+             insert into staff_session (hash, staff_id, id) values (uuid_send('{id}'), '{id}', '{id}');
+             insert into staff_passkey (credential_id, staff_id, id, key) values (uuid_send('{id}'), '{id}', '{id}', '{{}}')"
         );
         sql(running, "accounts", &hire);
         let permissions = Permission::ALL.iter().copied().collect();
@@ -235,6 +236,7 @@ impl Objects {
             ("documents", plain("invoice")),
             ("staff", plain(&own.id.to_string())),
             ("sessions", plain(&own.id.to_string())),
+            ("passkeys", plain(&own.id.to_string())),
             ("api-keys", id_of(&key["key"])),
         ]);
         let seller = seller.to_owned();
@@ -297,6 +299,7 @@ impl Objects {
             "staff" => {
                 json!({"name": "Eve", "email": format!("eve@{seller}.example"), "role": "seller", "seller": seller})
             }
+            "me/details" => json!({"name": "Caller", "email": format!("{}@example.org", Uuid::new_v4())}),
             "api-keys" => json!({"name": "Till", "permissions": ["stock"], "days": 1}),
             "stock/{sku}" => json!({"reorder_point": 3}),
             "stock/receive" => units,

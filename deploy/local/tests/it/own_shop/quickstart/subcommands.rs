@@ -67,7 +67,7 @@ const OF_LAUNCHER: [&str; 20] = [
 ];
 
 /// Each with its exit code, and a part of what it prints. A refusal is one that only the shop knows.
-const WITH_SHOP: [(&str, i32, &str); 42] = [
+const WITH_SHOP: [(&str, i32, &str); 43] = [
     ("status", 0, "orders-eu"),
     ("logs orders", 0, "process starts"),
     ("start orders", 0, "orders-eu already runs"),
@@ -84,6 +84,7 @@ const WITH_SHOP: [(&str, i32, &str); 42] = [
         "shopkey_",
     ),
     ("accounts create-owner", 0, "http://localhost:"),
+    ("invite-owner", 0, "/invitation?secret="),
     ("catalog count", 0, "301"),
     ("catalog export --out products.csv", 0, ""),
     ("catalog import products.csv --dry-run", 0, ""),
@@ -194,6 +195,7 @@ fn the_caller_chooses_the_shop(owner: &User, other: &User, node: &str) {
         "inventoryctl receive generate 5 --location eu-1 --name demo",
         "catalog --name=demo count",
         "accounts create-owner --name demo",
+        "invite-owner --name demo",
         "api-key create --name demo --label erp --permissions orders,sales",
         &format!("inventoryctl --endpoints {node} status"),
     ] {
