@@ -68,14 +68,29 @@ async fn read(
     Ok(orders)
 }
 
-/// The orders that a form or a query names, in its sequence.
+/// The orders that a form or a query names, and the added items that go into their packages.
 async fn selected(reader: &Reader<'_>, ids: &[String]) -> Result<Vec<LabelOrder>, ReadError> {
     if ids.len() > MAX_SELECTED {
         let reason = t!("refused-too-many-orders", most = MAX_SELECTED);
         return Err(invalid("items", &reason).into());
     }
-    let mut orders = read(reader, ids, true).await?;
-    Ok(ids.iter().filter_map(|id| orders.remove(id)).collect())
+    let mut found = read(reader, ids, true).await?;
+    let mut orders: Vec<LabelOrder> = ids.iter().filter_map(|id| found.remove(id)).collect();
+    let linked = orders.iter().flat_map(|order| &order.linked);
+    let mut linked: Vec<String> = linked.map(ToString::to_string).collect();
+    linked.retain(|id| !ids.contains(id));
+    linked.sort_unstable();
+    linked.dedup();
+    linked.truncate(MAX_SELECTED - ids.len());
+    let mut found = read(reader, &linked, true).await?;
+    for order in linked.iter().filter_map(|id| found.remove(id)) {
+        let shares =
+            |known: &LabelOrder| order.linked.contains(&known.id) && known.address == order.address;
+        if orders.iter().any(shares) {
+            orders.push(order);
+        }
+    }
+    Ok(orders)
 }
 
 fn ids_in(fields: &[(String, String)]) -> Vec<String> {

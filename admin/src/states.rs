@@ -48,7 +48,11 @@ fn states(country: &str) -> Vec<(&'static str, &'static str)> {
 pub(crate) fn shown(zones: Serde<Vec<Zone>>, home: Option<String>) -> Template {
     let zones = zones.0;
     let mut shown = Shown::default();
-    let countries: BTreeSet<&String> = zones.iter().map(|zone| &zone.country).chain(&home).collect();
+    let countries: BTreeSet<&String> = zones
+        .iter()
+        .map(|zone| &zone.country)
+        .chain(&home)
+        .collect();
     for country in countries {
         let all = states(country);
         let mut chosen = BTreeSet::new();
@@ -108,7 +112,10 @@ pub(crate) fn narrow(form: &Form, content: &mut Value) -> Result<(), WrongField>
             return Err(wrong(t!("settings-states-one-field")));
         }
         let mut named = BTreeSet::new();
-        for name in text.split([',', ';']).filter(|name| !name.trim().is_empty()) {
+        for name in text
+            .split([',', ';'])
+            .filter(|name| !name.trim().is_empty())
+        {
             let code = region::code(&country, name);
             named.insert(code.map_err(|unknown| wrong(reason::translated(&unknown.message())))?);
         }

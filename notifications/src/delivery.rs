@@ -207,13 +207,15 @@ impl Delivery {
     ) -> Result<&'static str, Failure> {
         let facts = MerchantFacts::deserialize(&message.data)?;
         let business = self.business.get().await.map_err(Failure::Later)?;
+        let home = business.profile();
+        let language = home.map_or(message.language.as_str(), |home| home.language);
         let Ok(to) = Target::parse(&Recipient::Email(business.email)) else {
             return Ok("no-email");
         };
         let Some(order) = batch.order(facts.order).await.map_err(Failure::Later)? else {
             return Ok("no-order");
         };
-        let texts = &*batch.texts(&message.kind, &message.language).await;
+        let texts = &*batch.texts(&message.kind, language).await;
         let about = (&order.detail, &facts);
         let letter = Letter::for_merchant(texts, shop, news, about, self.admin_url.as_deref());
         self.send(message, &to, letter, None).await

@@ -102,7 +102,12 @@ async fn to_merchant(
         all.extend(merchant::message(event, expires_at).filter(|_| expires_at > now));
     }
     // While `orders` has never answered, the delivery finds out whether there is an address.
-    if all.is_empty() || business.get().await.is_ok_and(|known| known.email.is_empty()) {
+    if all.is_empty()
+        || business
+            .get()
+            .await
+            .is_ok_and(|known| known.email.is_empty())
+    {
         return Ok(Vec::new());
     }
     let chosen = MerchantNotifications::read(&queue.sql).await?;

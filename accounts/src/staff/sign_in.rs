@@ -517,7 +517,9 @@ async fn invite_again(sql: &mut PgConnection, email: &str) -> anyhow::Result<Str
         "select id, email from staff where role = 'owner' order by email",
     );
     let owners = owners.fetch_all(&mut *sql).await?;
-    let named = owners.iter().find(|(_, known)| known.eq_ignore_ascii_case(email));
+    let named = owners
+        .iter()
+        .find(|(_, known)| known.eq_ignore_ascii_case(email));
     let id = match (named, &owners[..]) {
         (Some((id, _)), _) | (None, [(id, _)]) => *id,
         (None, []) => {

@@ -372,3 +372,57 @@ async fn an_owner_who_cannot_sign_in_any_more_is_invited_again() {
         .await;
     assert_eq!(passkeys.unwrap(), 0, "the lost device still works");
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_owner_keeps_own_details_and_passkeys_through_a_recovery() {
+    let running = Running::start().await;
+    let owner = hire(&running).await;
+    let prepare = "update staff set email = 'owner@localhost';
+        insert into staff_passkey (credential_id, staff_id, key) select name::bytea, staff_id, '{}'::jsonb
+        from (select id as staff_id from staff) staff, unnest(array['laptop', 'phone']) as name;
+        insert into staff (id, name, email, role) values (gen_random_uuid(), 'Pat', 'pat@example.org', 'packer')";
+    let mut sql = running.sql().await;
+    sqlx::raw_sql(prepare).execute(&mut sql).await.unwrap();
+    assert!(owner.read("me").await["email"].is_null());
+    for (email, status) in [
+        ("ada@localhost", 400),
+        ("pat@example.org", 409),
+        ("ada@example.org", 204),
+    ] {
+        let details = json!({"name": "Ada", "email": email});
+        owner.post("me/details", details).await.expect(status);
+    }
+    let me = owner.read("me").await;
+    assert_eq!(me["name"], "Ada");
+    assert_eq!(me["email"], "ada@example.org");
+
+    let start = "/admin/v1/sign-in/invitation/start";
+    let spare = owner.command("me/invitation", json!({})).await;
+    let challenge = running.eu.post(start, &spare).await.expect(200).json();
+    let known = &challenge["options"]["publicKey"]["excludeCredentials"];
+    assert_eq!(known.as_array().unwrap().len(), 2);
+    for (nth, status) in [(0, 204), (0, 404), (1, 400)] {
+        let id = me["passkeys"][nth]["id"].as_str().unwrap();
+        owner
+            .delete(&format!("me/passkeys/{id}"))
+            .await
+            .expect(status);
+    }
+    running.eu.post(start, &spare).await.expect(403);
+
+    let key = json!({"name": "Till", "permissions": ["staff"], "days": 1});
+    let key = owner.post("api-keys", key).await.json();
+    let exchanged = exchange(&running, key["secret"].as_str().unwrap(), "").await;
+    let of_key = holder(&running, &exchanged.json());
+    of_key.post("me/invitation", json!({})).await.expect(404);
+
+    let (link, _) = running.tool(&["create-owner", "--again", "--email="]);
+    // Each start of the shop runs this.
+    assert_eq!(running.tool(&["create-owner"]).0, "");
+    owner.post("me/invitation", json!({})).await.expect(404);
+    let (_, secret) = link.trim().split_once("secret=").unwrap();
+    let recovery = json!({"invitation": secret});
+    let challenge = running.eu.post(start, recovery).await.expect(200).json();
+    let user = &challenge["options"]["publicKey"]["user"];
+    assert_eq!(user["name"], "ada@example.org");
+}

@@ -90,12 +90,8 @@ impl<'a> Label<'a> {
     }
 
     fn takes(&self, order: &LabelOrder, package: &LabelPackage) -> bool {
-        let first = |order: &LabelOrder| order.follows.unwrap_or(order.id);
-        let is_related = |(known, _): (&LabelOrder, &LabelPackage)| {
-            first(known) == first(order) || order.follows == Some(known.id)
-        };
-        self.package.location == package.location
-            && self.packages().any(is_related)
+        order.linked.contains(&self.order.id)
+            && self.package.location == package.location
             && self.order.address == order.address
     }
 
@@ -169,7 +165,7 @@ impl<'a> Label<'a> {
 
 impl<'a> Export<'a> {
     pub(super) fn of(orders: &'a [LabelOrder]) -> Self {
-        let mut orders = Vec::from_iter(orders);
+        let mut orders: Vec<&'a LabelOrder> = orders.iter().collect();
         // An order then precedes the items that were added to it.
         orders.sort_by_key(|order| order.placed_at);
         let mut labels: Vec<Label<'a>> = Vec::new();

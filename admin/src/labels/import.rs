@@ -44,7 +44,8 @@ const MIN_LOST_DIGITS: usize = 5;
 
 // The names of columns, without case, spaces and signs. The first one that a file has counts.
 const ORDER: &str = "ordernumber orderno order orderid reference bestellnummer";
-const TRACKING: &str = "trackingnumber shipmenttrackingnumber trackingno tracking trackingcode sendungsnummer";
+const TRACKING: &str =
+    "trackingnumber shipmenttrackingnumber trackingno tracking trackingcode sendungsnummer";
 const CARRIER: &str = "carrier carriername shipmentcarrier shippingcarrier provider";
 
 // Any of these can say that a label ships nothing to the customer.
@@ -152,7 +153,9 @@ impl Columns {
         let tracking = tracking.trim_start_matches(['#', '\'']);
         let tracking = tracking.strip_suffix(".0").unwrap_or(tracking);
         let carrier = self.carrier.map(text).unwrap_or_default();
-        let is_code = tracking.chars().all(|c| c.is_ascii_alphanumeric() || c == '-')
+        let is_code = tracking
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || c == '-')
             && tracking.contains(|c: char| c.is_ascii_digit())
             && tracking.len() <= MAX_TRACKING;
         let references = match () {
@@ -364,7 +367,8 @@ mod tests {
     fn the_same_label_is_read_from_every_form() {
         let plain = format!("Order Number,Tracking Number,Carrier\n7KQ2M-4XD9R,{USPS},USPS\n");
         let utf16 = format!("\u{feff}{}", plain.replace(',', "\t"));
-        let mut files: Vec<Vec<u8>> = vec![utf16.encode_utf16().flat_map(u16::to_le_bytes).collect()];
+        let mut files: Vec<Vec<u8>> =
+            vec![utf16.encode_utf16().flat_map(u16::to_le_bytes).collect()];
         let texts = [
             format!("\u{feff}{}", plain.replace(',', ";").replace('\n', "\r\n")),
             format!("Labels of May\n\n{plain}"),

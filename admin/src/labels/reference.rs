@@ -21,7 +21,11 @@ pub(super) struct Reference {
 }
 
 pub(super) fn written(order: &LabelOrder, package: &LabelPackage) -> String {
-    match package.location.as_ref().filter(|_| order.packages.len() > 1) {
+    match package
+        .location
+        .as_ref()
+        .filter(|_| order.packages.len() > 1)
+    {
         Some(location) => format!("{}-{location}", order.number),
         None => order.number.clone(),
     }
@@ -66,15 +70,29 @@ mod tests {
             order: "7KQ2M4XD9R".to_owned(),
             location: None,
         };
-        for text in ["7KQ2M-4XD9R", " #7kq2m-4xd9r", "# 7KQ2M 4XD9R", "7KQ2M\u{2013}4XD9R"] {
+        for text in [
+            "7KQ2M-4XD9R",
+            " #7kq2m-4xd9r",
+            "# 7KQ2M 4XD9R",
+            "7KQ2M\u{2013}4XD9R",
+        ] {
             assert_eq!(parse(text), Some(vec![whole.clone()]), "{text}");
         }
         let part = Reference {
             location: Some("EU-1".to_owned()),
             ..whole.clone()
         };
-        assert_eq!(parse("7KQ2M-4XD9R-eu-1 + 7KQ2M4XD9R"), Some(vec![part, whole]));
-        for text in ["", "1001", "7KQ2M-4XD9RR", "7KQ2M-4XD9\u{e9}", "7KQ2M-4XD9R+"] {
+        assert_eq!(
+            parse("7KQ2M-4XD9R-eu-1 + 7KQ2M4XD9R"),
+            Some(vec![part, whole])
+        );
+        for text in [
+            "",
+            "1001",
+            "7KQ2M-4XD9RR",
+            "7KQ2M-4XD9\u{e9}",
+            "7KQ2M-4XD9R+",
+        ] {
             assert_eq!(parse(text), None, "{text}");
         }
     }

@@ -19,12 +19,14 @@ mod german;
 mod goods;
 mod guests;
 mod home_page;
+mod labels;
 mod mock;
 mod nightly;
 #[path = "../../src/openapi.rs"]
 mod openapi;
 mod operations;
 mod order_rules;
+mod own_account;
 mod payment_methods;
 mod payouts;
 mod quote_hook;

@@ -79,6 +79,7 @@ fn every_used_text_exists_and_gets_its_values() {
         ("assets", "t("),
         ("src", "t!("),
         ("src/action", "t!("),
+        ("src/labels", "t!("),
         ("src/pages", "t!("),
     ] {
         for (name, file) in files(folder) {

@@ -87,7 +87,10 @@ impl Letter {
         let business = &self.look.business;
         let name = Some(business.name.as_str()).filter(|name| *name != self.shop);
         let contact = [business.email.as_str(), business.phone.as_str()];
-        let lines = name.into_iter().chain(business.address.lines()).chain(contact);
+        let lines = name
+            .into_iter()
+            .chain(business.address.lines())
+            .chain(contact);
         self.footer = lines
             .filter(|line| !line.is_empty())
             .map(str::to_owned)

@@ -58,9 +58,8 @@ pub struct LabelOrder {
     pub contact: Option<Contact>,
     /// The name that the customer saw.
     pub shipping_method: String,
-    /// The order whose package also takes these items.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub follows: Option<OrderId>,
+    /// Orders that add items to this one, or to which it adds them. They can share a package.
+    pub linked: Vec<OrderId>,
     /// Why the order gets no label. It then has no packages.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub obstacle: Option<LabelObstacle>,
@@ -161,7 +160,7 @@ impl LabelOrder {
             company: billing.and_then(|billing| billing.company),
             contact: None,
             shipping_method: cost.shipping_method_name.unwrap_or(cost.shipping_method),
-            follows: None,
+            linked: Vec::new(),
             obstacle: None,
             packages: packages.into_values().collect(),
             untracked_parcel,

@@ -32,6 +32,7 @@ mod incoming;
 mod integrations;
 mod invoices;
 mod jobs;
+mod labels;
 mod locations;
 mod lost_plans;
 mod many_orders;

@@ -8,6 +8,7 @@ mod carts;
 mod deliveries;
 mod forms;
 mod images;
+mod labels;
 mod late_and_unshipped;
 mod made_to_order;
 mod messages;

@@ -14,7 +14,7 @@ use orders_api::{
     paths::admin,
 };
 use orders_http::{Answer, database_failed, failed};
-use orders_records::OrderAggregate;
+use orders_records::{OrderAggregate, drafts::DraftStore};
 use storefront_service::{ProblemResponse, Staff, StrictJson, background_context, invalid_field};
 use storefront_token::Permission;
 use storefront_types::{OrderId, Problem, Sku};
@@ -25,6 +25,7 @@ impl App {
     async fn label_order(&self, order: &OrderAggregate) -> Result<LabelOrder, ProblemResponse> {
         let obstacle = order.label_obstacle();
         let mut units = Vec::new();
+        let mut linked: BTreeSet<OrderId> = BTreeSet::new();
         if obstacle.is_none() {
             let known = match order.state.allocated.as_deref() {
                 None | Some([]) => self.as_taken(order.id).await?,
@@ -32,9 +33,16 @@ impl App {
             };
             units = self.units_to_fetch(order, &known).await;
             units.retain(|units| order.needs_label(&units.sku));
+            let followers = DraftStore(&self.sql).followers(order.id).await;
+            for follower in followers.map_err(database_failed)? {
+                linked.insert(follower.follows);
+                linked.extend(follower.order);
+            }
+            linked.remove(&order.id);
         }
         let mut shown = LabelOrder::new(order.order(), units);
         shown.obstacle = obstacle;
+        shown.linked = linked.into_iter().collect();
         shown.contact.clone_from(&order.contact);
         shown.tracking_numbers = order.tracking_numbers().map(str::to_owned).collect();
         Ok(shown)

@@ -86,6 +86,32 @@ fn without_standard_shipping(more: serde_json::Value) -> Settings {
 }
 
 #[test]
+fn a_method_for_most_states_counts_until_the_state_is_known() {
+    let zones = |is_alaska: bool| {
+        let states = texts::region::list("US", "en").into_iter();
+        let states = states.filter(|(code, _)| (*code == "AK") == is_alaska);
+        Vec::from_iter(states.map(|(code, _)| json!({"country": "US", "region": code})))
+    };
+    let settings = without_standard_shipping(json!([
+        {"kind": "shipping", "value": {"id": "ground", "zones": zones(false), "rates": [{"price": 0}]}},
+        {"kind": "shipping", "value": {"id": "air", "zones": zones(true), "rates": [{"price": 0}]}},
+    ]));
+    let country = "US".parse().unwrap();
+    let shown = settings.delivery(Currency::USD, Some(country)).unwrap();
+    let shown = Vec::from_iter(shown.methods.iter().map(|method| &method.offer.id));
+    assert_eq!(shown, ["ground"]);
+    let ground = settings
+        .all_methods()
+        .find(|one| one.id.as_str() == "ground");
+    let alaska = Place {
+        country,
+        region: Some("AK".to_owned()),
+    };
+    let delivers = crate::shipping::likely_delivers(ground.unwrap(), Currency::USD, &alaska);
+    assert!(!delivers);
+}
+
+#[test]
 fn delivery_of_an_item_is_what_its_quote_asks() {
     let settings = without_standard_shipping(json!([{"kind": "shipping", "value": {
         "id": "post", "currency": "EUR", "rates": [

@@ -299,7 +299,9 @@ impl Objects {
             "staff" => {
                 json!({"name": "Eve", "email": format!("eve@{seller}.example"), "role": "seller", "seller": seller})
             }
-            "me/details" => json!({"name": "Caller", "email": format!("{}@example.org", Uuid::new_v4())}),
+            "me/details" => {
+                json!({"name": "Caller", "email": format!("{}@example.org", Uuid::new_v4())})
+            }
             "api-keys" => json!({"name": "Till", "permissions": ["stock"], "days": 1}),
             "stock/{sku}" => json!({"reorder_point": 3}),
             "stock/receive" => units,

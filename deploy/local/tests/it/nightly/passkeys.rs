@@ -94,7 +94,7 @@ async fn the_first_owner_opens_the_link_and_invites_a_packer() {
         page.run("document.querySelector('[data-secret]').click()");
         page.wait(
             "the dashboard",
-            &format!("location.pathname == '/' && document.body.innerText.includes('{role}')"),
+            &format!("location.pathname == '/' && document.body.textContent.includes('{role}')"),
         );
     };
     accept(&mut page, &owner_link(&running, &dashboard), "owner");
@@ -163,5 +163,25 @@ async fn the_first_owner_opens_the_link_and_invites_a_packer() {
     page.run("document.querySelector('form[action=\"/sign-out\"] button').click()");
     page.wait("the sign-out", "location.pathname == '/sign-in'");
     // Without an invitation, the same button asks for a passkey.
+    accept(&mut page, &format!("{dashboard}/sign-in"), "Today");
+
+    // The device that has the first passkey makes no second one, but a security key does.
+    let invited = page.run(&ask("POST", "me/invitation", &json!({})));
+    let secret = invited[1]["invitation"].as_str().unwrap();
+    let link = format!("{dashboard}/invitation?secret={secret}");
+    page.visit(&link);
+    page.wait("the page", "document.readyState == 'complete'");
+    page.run("document.querySelector('[data-secret]').click()");
+    page.wait("the refusal", "!document.getElementById('failed').hidden");
+    page.send("WebAuthn.disable", json!({}));
+    page.send("WebAuthn.enable", json!({}));
+    let key = json!({"protocol": "ctap2", "transport": "usb", "hasResidentKey": true, "hasUserVerification": true,
+        "isUserVerified": true, "automaticPresenceSimulation": true});
+    page.send("WebAuthn.addVirtualAuthenticator", json!({"options": key}));
+    accept(&mut page, &link, "Today");
+    let me = page.run(&ask("GET", "me", &Value::Null));
+    assert_eq!(me[1]["passkeys"].as_array().unwrap().len(), 2, "{me}");
+    page.run("document.querySelector('form[action=\"/sign-out\"] button').click()");
+    page.wait("the sign-out", "location.pathname == '/sign-in'");
     accept(&mut page, &format!("{dashboard}/sign-in"), "Today");
 }
