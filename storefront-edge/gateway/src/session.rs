@@ -30,11 +30,12 @@ const COOKIE_MAX_AGE: Duration = Duration::days(30);
 
 /// Requests that start a session if there is none. Codes for the sign-in belong to the browser that
 /// asked for them, so that a stranger cannot use up the attempts of others.
-const STARTS: [&str; 7] = [
+const STARTS: [&str; 8] = [
     paths::CART_ADD,
     "/cart/add",
     "/cart/again",
     "/cart/fill",
+    "/cart/pay",
     paths::REGISTER,
     accounts_api::paths::SIGN_IN_START,
     "/sign-in",

@@ -82,7 +82,7 @@ impl Storefront {
         body: Bytes,
     ) -> Result<Answer, Problem> {
         // Nobody could buy these units here, and no other region could read them.
-        if [paths::CART_ADD, paths::FILL_CART].contains(&target.1)
+        if [paths::CART_ADD, paths::FILL_CART, paths::OPEN_PAYMENT_LINK].contains(&target.1)
             && self.upstream.is_isolated(&self.region, &self.orders)
         {
             let detail = "This region can sell nothing now. Use another region, or try again in a few seconds.";

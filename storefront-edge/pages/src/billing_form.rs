@@ -33,6 +33,29 @@ pub(crate) fn given(text: &str) -> Option<String> {
     Some(clean::line(text)).filter(|text| !text.is_empty())
 }
 
+impl From<Billing> for BillingForm {
+    fn from(billing: Billing) -> Self {
+        let form = Self {
+            billing_company: billing.company.unwrap_or_default(),
+            billing_vat_number: billing.vat_number.unwrap_or_default(),
+            ..Self::default()
+        };
+        let Some(address) = billing.address else {
+            return form;
+        };
+        Self {
+            billing_name: address.name,
+            billing_line1: address.line1,
+            billing_line2: address.line2.unwrap_or_default(),
+            billing_postal_code: address.postal_code,
+            billing_city: address.city,
+            billing_region: address.region.unwrap_or_default(),
+            billing_country: address.country,
+            ..form
+        }
+    }
+}
+
 impl BillingForm {
     /// `None` if the shopper typed nothing. A billing address without a name or a country has those of
     /// the `delivery` address.

@@ -8,6 +8,7 @@ mod link_pages;
 mod offered;
 mod order_pages;
 mod outage;
+mod payment_link;
 mod receipt;
 mod track_page;
 pub(crate) mod voice;
@@ -24,6 +25,7 @@ pub(crate) fn public() -> Router<Shop> {
     Router::new()
         .route("/buy/{items}", get(link_pages::buy))
         .route(ucp::paths::CONTINUE, get(link_pages::go_on))
+        .route(orders_api::paths::PAYMENT_LINK, get(payment_link::form))
 }
 
 pub(crate) fn personal() -> Router<Shop> {
@@ -33,6 +35,7 @@ pub(crate) fn personal() -> Router<Shop> {
             link_pages::FILL,
             get(link_pages::form).post(link_pages::fill),
         )
+        .route(payment_link::OPEN, back_to("/cart").post(payment_link::open))
         .route("/cart/add", back_to("/cart").post(cart_pages::add))
         .route("/cart/again", back_to("/cart").post(order_pages::add_again))
         .route("/cart/update", back_to("/cart").post(cart_pages::update))

@@ -38,7 +38,7 @@ use uuid::Uuid;
 
 use super::{
     cart_pages::{self, RefusedCode},
-    offered, order_pages, outage, receipt,
+    offered, order_pages, outage, payment_link, receipt,
 };
 use crate::{
     Shop,
@@ -249,6 +249,9 @@ async fn quote(
             Ok(answer) => forms::problem_of(&answer),
             Err(problem) => problem,
         };
+        if let Some(why) = payment_link::why_refused(&problem) {
+            return Err(why.into());
+        }
         if names(&problem, "delivery_address.postal_code") {
             return Err(NoPrice {
                 has_hook: true,
@@ -716,7 +719,10 @@ async fn buy(
             say(Text("checkout-given-up"))
         }
         (None, Some(ProblemType::InvalidRequest)) => say(Text("checkout-wrong-fields")),
-        _ => return html::problem(shop, &problem),
+        _ => match payment_link::why_refused(&problem) {
+            Some(why) => say(why),
+            None => return html::problem(shop, &problem),
+        },
     };
     page(shop, context, headers, form, feedback).await
 }

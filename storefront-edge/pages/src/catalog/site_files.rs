@@ -25,13 +25,14 @@ const CACHE: &str = "public, max-age=3600";
 const XML: &str = "application/xml; charset=utf-8";
 
 /// Paths without anything to find.
-const PRIVATE: [&str; 8] = [
+const PRIVATE: [&str; 9] = [
     "/account",
     "/buy/",
     "/cart",
     "/checkout",
     "/continue/",
     "/orders",
+    "/pay/",
     "/sign-in",
     "/wish-list",
 ];

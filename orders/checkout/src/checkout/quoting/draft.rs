@@ -8,13 +8,13 @@ use orders_pricing::{
     ShippingRate, Subject,
 };
 use orders_records::drafts::{DraftCode, DraftContent, DraftFields, StoredDraft};
-use storefront_types::Sku;
+use storefront_types::{Currency, Money, Sku};
 use texts::region;
 
 use crate::cart::{CartRecord, Shortage};
 
 /// Orders and reports name the discount of a draft like this.
-const DISCOUNT_ID: &str = "staff-discount";
+const DISCOUNT_ID: &str = "draft-discount";
 
 const ALL_CLASSES: [Class; 3] = [Class::Product, Class::Order, Class::Shipping];
 
@@ -86,7 +86,8 @@ impl DraftTerms {
                 }];
             }
         }
-        if let Some(own) = content.fields.discount.and_then(discount) {
+        let off = content.fields.discount;
+        if let Some(own) = off.and_then(|off| discount(off, usual.currency)) {
             // They already combine with each other, so only the draft's discount is new.
             input.discounts.retain(|known| is_applied(&usual, known));
             for known in &mut input.discounts {
@@ -151,11 +152,19 @@ fn not_combined(discount: &Discount) -> Explanation {
     }
 }
 
-fn discount(off: Off) -> Option<Discount> {
+/// Its name needs no translation.
+fn discount(off: Off, currency: Currency) -> Option<Discount> {
+    let name = match off {
+        Off::Ppm(rate) => {
+            let percent = format!("{}.{:04}", rate / 10_000, rate % 10_000);
+            format!("{}%", percent.trim_end_matches('0').trim_end_matches('.'))
+        }
+        Off::Amount(amount) => Money::new(amount, currency).to_string(),
+    };
     Some(Discount {
         id: Id::try_from(DISCOUNT_ID.to_owned()).ok()?,
         seller: None,
-        name: None,
+        name: Some(name),
         code: None,
         combines_with: ALL_CLASSES.to_vec(),
         currency: None,
