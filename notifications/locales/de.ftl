@@ -7,6 +7,7 @@ order-unpaid = Es kam rechtzeitig kein Geld, deshalb bereiten wir diese Artikel 
 order-ready-subject = Ihre Bestellung { $number } liegt bereit
 order-ready-lead = Sie können sie hier abholen:
 pay-bank_transfer = Bitte überweisen Sie { $amount } mit dem Verwendungszweck { $number }. Wir beginnen, wenn das Geld da ist.
+pay-as-agreed = Diese Bestellung ist noch nicht bezahlt. Bitte zahlen Sie { $amount } wie mit uns vereinbart, mit dem Verwendungszweck { $number }. Wenn Ihnen unsere Zahlungsdaten fehlen, wenden Sie sich bitte an uns.
 pay-invoice = Bitte bezahlen Sie { $amount } mit dem Verwendungszweck { $number }, wenn Sie die Artikel haben.
 pay-cash_on_delivery = Bitte bezahlen Sie { $amount } beim Paketdienst.
 pay-at_pick_up = Bitte bezahlen Sie { $amount }, wenn Sie die Artikel abholen.
@@ -109,6 +110,12 @@ message-subject = Eine Nachricht von { $shop }
 message-lead = { $text }
 message-note = Wir haben diese Nachricht für Sie geschrieben. Sie können darauf antworten.
 message-sms = { $shop }: { $text }
+
+payment-link-subject = Schließen Sie Ihre Bestellung bei { $shop } ab
+payment-link-lead = Wir haben diese Bestellung für Sie vorbereitet. Bitte prüfen Sie sie, und zahlen Sie an unserer Kasse.
+payment-link-note = Bis zu Ihrer Bestellung können wir die Artikel nicht reservieren. Leiten Sie diese Nachricht nicht weiter, denn der Link zeigt Ihre Adresse.
+payment-link-sms = { $shop }: Wir haben Ihre Bestellung über { $amount } vorbereitet. Hier können Sie sie prüfen und bezahlen: { $link }
+payment-link-button = Prüfen und bezahlen
 
 back-in-stock-subject = { $title } ist wieder da
 back-in-stock-lead = Sie wollten es wissen. Wir können das Produkt nicht für Sie zurücklegen.

@@ -7,6 +7,7 @@ order-unpaid = We did not receive payment in time, so we will not prepare these 
 order-ready-subject = Your order { $number } is ready
 order-ready-lead = You can pick it up here:
 pay-bank_transfer = Please transfer { $amount } with the reference { $number }. We ship once we receive payment.
+pay-as-agreed = This order is not paid yet. Please pay { $amount } as agreed with us, with the reference { $number }. If you do not have our payment details, please contact us.
 pay-invoice = Please pay { $amount } with the reference { $number } when you receive the items.
 pay-cash_on_delivery = Please pay { $amount } to the carrier.
 pay-at_pick_up = Please pay { $amount } when you pick up the items.
@@ -109,6 +110,12 @@ message-subject = A message from { $shop }
 message-lead = { $text }
 message-note = You can reply to this message.
 message-sms = { $shop }: { $text }
+
+payment-link-subject = Complete your order at { $shop }
+payment-link-lead = We have prepared this order for you. Please review it and pay in our checkout.
+payment-link-note = We cannot reserve the items until you order. Do not forward this message, because the link shows your address.
+payment-link-sms = { $shop }: we have prepared your order of { $amount }. Review it and pay here: { $link }
+payment-link-button = Review and pay
 
 back-in-stock-subject = { $title } is back in stock
 back-in-stock-lead = You asked us to notify you. We cannot reserve it for you, so it may sell out again.

@@ -3,7 +3,7 @@
 use orders_api::{
     NO_SHIPPING, Order, OrderDetail, OrderPart, OrderPayment, PickUpPlace, TIME_LIMIT,
 };
-use storefront_types::Sku;
+use storefront_types::{Money, Sku};
 use texts::zone::Zone;
 
 use crate::{kind::Kind, texts::Texts};
@@ -12,6 +12,8 @@ use crate::{kind::Kind, texts::Texts};
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Advice {
     pub(crate) payment: Option<OrderPayment>,
+    /// What an order without a payment method still costs, and its number.
+    pub(crate) owed: Option<(Money, String)>,
     pub(crate) place: Option<PickUpPlace>,
     pub(crate) has_no_shipping: bool,
     /// The shop cancelled the order, because no money came in time.
@@ -78,8 +80,11 @@ pub(crate) fn is_handed_over(order: &Order) -> bool {
 
 impl Advice {
     pub(crate) fn of(detail: &OrderDetail, return_address: &str) -> Self {
+        let owed = detail.balance.as_ref().map(|balance| balance.owed);
+        let owed = owed.filter(|owed| owed.amount() > 0 && detail.order.payment.is_none());
         Self {
             payment: detail.order.payment.clone(),
+            owed: owed.map(|owed| (owed, detail.order.number.clone())),
             place: detail.order.pick_up.clone().map(|pick_up| pick_up.place),
             has_no_shipping: has_no_shipping(&detail.order),
             is_unpaid: detail.history.iter().any(|entry| entry.by == TIME_LIMIT),
@@ -158,6 +163,11 @@ impl Advice {
         }
         if kind == Kind::Ready {
             paragraphs.extend(self.place.as_ref().map(address));
+        }
+        if let Some((owed, number)) = &self.owed {
+            let amount = texts.money(*owed);
+            let values = [("amount", amount.as_str()), ("number", number.as_str())];
+            paragraphs.push(texts.get("pay-as-agreed", &values));
         }
         let open = self.payment.as_ref();
         if let Some(payment) = open.filter(|payment| payment.missing.amount() > 0) {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use catalog_api::{CurrentBrand, SellerNotice};
 use notifications_api::{ConsentSource, NoticeDetails, NoticeKind, Recipient};
-use orders_api::{BankAccountNotice, ConsumerRules, OrderWithBrowsers, PushSubscription};
+use orders_api::{BankAccountNotice, ConsumerRules, OrderWithBrowsers, PaymentLinkNotice, PushSubscription};
 use serde::Deserialize;
 use storefront_service::background_context;
 use storefront_token::Viewer;
@@ -22,6 +22,7 @@ use crate::{
     look::Look,
     merchant::{MerchantFacts, MerchantNews},
     orders::Orders,
+    payment_link::PAYMENT_LINK,
     provider::{Providers, SendError},
     queue::{Claimed, CodeData, Party, Queue},
     recipient::Target,
@@ -120,6 +121,10 @@ impl Delivery {
             NEW_IBAN => {
                 let notice = BankAccountNotice::deserialize(&message.data)?;
                 (Letter::new_iban(texts, shop, &notice), None)
+            }
+            PAYMENT_LINK => {
+                let notice = PaymentLinkNotice::deserialize(&message.data)?;
+                (Letter::payment_link(texts, shop, notice), Some(Topic::Orders))
             }
             PAYMENT_VOIDED => {
                 let amount = Money::deserialize(&message.data["amount"])?;

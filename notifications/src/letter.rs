@@ -11,7 +11,7 @@ use minijinja::{Environment, Error, Value, value::Serde};
 use notifications_api::{NoticeDetails, NoticeKind};
 use orders_api::{
     BankAccountNotice, Contact, ContractText, Order, OrderDetail, OrderStatus, Parcel,
-    PartForSeller, RefundBreakdown, Withdrawal,
+    PartForSeller, PaymentLinkNotice, RefundBreakdown, Withdrawal,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -572,6 +572,28 @@ impl Letter {
             ("days", &days),
         ];
         Self::email(texts, shop, "new-iban", &values)
+    }
+
+    pub(crate) fn payment_link(texts: &Texts, shop: &str, notice: PaymentLinkNotice) -> Self {
+        let amount = texts.money(notice.to_pay);
+        let values = [("amount", amount.as_str()), ("link", notice.url.as_str())];
+        let letter = Self::account(texts, shop, "payment-link", &values);
+        let items = notice.lines.into_iter().map(|line| Item {
+            title: line.title,
+            quantity: line.quantity,
+        });
+        Self {
+            items: items.collect(),
+            facts: vec![Fact {
+                name: texts.get("amount-due", &[]),
+                value: amount,
+            }],
+            link: Some(Link {
+                label: texts.get("payment-link-button", &[]),
+                url: notice.url,
+            }),
+            ..letter
+        }
     }
 
     pub(crate) fn payment_voided(texts: &Texts, shop: &str, amount: Money) -> Self {

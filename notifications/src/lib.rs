@@ -23,6 +23,7 @@ mod mail_check;
 mod merchant;
 mod newsletter;
 mod orders;
+mod payment_link;
 mod phone_contacts;
 pub mod program;
 mod provider;

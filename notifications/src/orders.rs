@@ -5,7 +5,7 @@ use std::time::Duration;
 use http::StatusCode;
 use orders_api::{
     BankAccountNotice, ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell,
-    OrdersToTellRequest, PartForSeller, PublicBusiness, SkuOnSale, SkusOnSale, StockRequest,
+    OrdersToTellRequest, PartForSeller, PaymentLinkNotice, PublicBusiness, SkuOnSale, SkusOnSale, StockRequest,
     VoidedPayment, paths,
 };
 use storefront_service::background_context;
@@ -57,6 +57,12 @@ impl Orders {
     ) -> Result<Option<PartForSeller>, String> {
         let path = paths::INTERNAL_PART.replace("{id}", &id.to_string());
         self.find(&path.replace("{seller}", seller.as_str())).await
+    }
+
+    /// Returns `None` unless the draft is open.
+    pub(crate) async fn payment_link(&self, draft: Uuid) -> Result<Option<PaymentLinkNotice>, String> {
+        let path = paths::PAYMENT_LINK_NOTICE.replace("{id}", &draft.to_string());
+        self.find(&path).await
     }
 
     /// Returns the new IBANs of which their sellers have not heard. An older version knows none.

@@ -108,7 +108,7 @@ pub async fn serve(
     };
     let app = match &args.token_keys_file {
         Some(keys) => http::router(api).merge(staff::router(
-            delivery.queue.clone(),
+            (delivery.queue.clone(), delivery.orders.clone()),
             templates,
             webhooks.clone(),
             subscribers,

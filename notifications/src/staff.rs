@@ -23,7 +23,7 @@ use uuid::Uuid;
 
 use crate::state::database_error;
 use crate::template::{self, Templates};
-use crate::{kind, mail_check, newsletter, queue::Queue, recipient::Target, texts::texts, webhook};
+use crate::{kind, mail_check, newsletter, orders::Orders, payment_link, queue::Queue, recipient::Target, texts::texts, webhook};
 
 #[derive(Serialize, FromRow, ToSchema)]
 struct SentMessage {
@@ -90,6 +90,7 @@ pub fn admin_openapi() -> utoipa::openapi::OpenApi {
         webhook::routes::routes().into_openapi(),
         newsletter::staff_routes().into_openapi(),
         mail_check::routes().into_openapi(),
+        payment_link::routes().into_openapi(),
     ];
     let document = Document::openapi().merge_from(messages().into_openapi());
     let mut document = others
@@ -101,7 +102,7 @@ pub fn admin_openapi() -> utoipa::openapi::OpenApi {
 }
 
 pub(crate) fn router(
-    queue: Queue,
+    (queue, orders): (Queue, Orders),
     templates: Templates,
     webhooks: webhook::Webhooks,
     subscribers: newsletter::Subscribers,
@@ -117,6 +118,7 @@ pub(crate) fn router(
     let guard = StaffGuard::new(verifier, &document);
     let routes = Router::from(webhook::routes::routes())
         .with_state(webhooks)
+        .merge(Router::from(payment_link::routes()).with_state((queue.clone(), orders)))
         .merge(Router::from(messages()).with_state(queue))
         .merge(Router::from(template::routes()).with_state(templates))
         .merge(Router::from(newsletter::staff_routes()).with_state(subscribers))

@@ -15,6 +15,9 @@ storefront_types::declare_messages! {
     webhook_failing() = "The receiver has accepted no event for three days.";
     queue_unavailable() as database_unavailable =
         "PostgreSQL does not respond; send the request again";
+    draft_not_open() = "somebody has placed or deleted this draft";
+    draft_without_contact() = "add an e-mail address or a phone number to the draft";
+    draft_without_price() = "the draft has no price now; load it again, and check its items";
     invalid_recipient() = "send an e-mail address or a phone number such as +4930123456";
     message_queue_full() = "too many messages wait; check the mail server and the SMS gateway";
     invalid_template_line(line, error) = "line {line}: {error}";
