@@ -198,6 +198,18 @@
   document.querySelector("[data-print]")?.addEventListener("click", () => print());
   setTimeout(() => document.getElementById("done")?.remove(), 20000);
 
+  // Without HTTPS, browsers have no clipboard for scripts. The text is then only selected.
+  for (const button of all("[data-copy]")) {
+    const field = document.getElementById(button.dataset.copy);
+    button.hidden = false;
+    button.addEventListener("click", async () => {
+      field.select();
+      if (!navigator.clipboard) return;
+      await navigator.clipboard.writeText(field.value);
+      button.textContent = t("script-copied");
+    });
+  }
+
   // Selects all rows of a page.
   for (const box of all("[data-all]")) {
     const rows = all("tbody .pick input", box.form);

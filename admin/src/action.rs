@@ -1,6 +1,7 @@
 //! Handles form submissions: each form becomes one request to one admin API.
 
 mod confirmation;
+mod drafts;
 mod imported_stock;
 mod redirects;
 mod result;
@@ -351,6 +352,9 @@ impl Sender<'_> {
             self.import_stock(form).await?;
             return Ok(Next::Link(next_page(form, "")));
         }
+        if path.starts_with("drafts") && form.get("_preview").is_some() {
+            return self.preview_draft(form).await;
+        }
         if let Some(confirmation) = self.confirmation(path, form).await? {
             return Ok(Next::Confirm(Box::new(confirmation)));
         }
@@ -473,6 +477,9 @@ impl Sender<'_> {
         }
         if matches!(form.get("_for"), Some("ship" | "cancel")) {
             add_versions(form, content);
+        }
+        if path.starts_with("order-batches") {
+            drafts::share_parcels(form, content);
         }
         Ok(())
     }

@@ -46,6 +46,7 @@ enum Unknown {
 fn rule(path: &str) -> Option<Unknown> {
     match path.split(['/', '?']).next().unwrap_or_default() {
         "discounts" => Some(Unknown::Ask),
+        "drafts" => Some(Unknown::Ask),
         "quotes" => Some(Unknown::Keep),
         "stock" if path == "stock/receive" => Some(Unknown::Ask),
         "deliveries" if path == "deliveries" => Some(Unknown::Ask),

@@ -27,6 +27,7 @@ messages-to-you-when = E-Mail an mich bei
 messages-to-you-order = einer neuen Bestellung
 messages-to-you-cancellation = einer Stornierung
 messages-to-you-return = einer angemeldeten Rücksendung
+message-payment-link = Zahlungslink
 message-payment-voided = Verspätete Zahlung wurde storniert
 message-back-in-stock = Produkt wieder lieferbar
 message-newsletter = Bestätigung der Newsletter-Anmeldung

@@ -310,7 +310,6 @@ order-stock-moves-with-order = Der Verkauf wechselt zum neuen Lagerort, und die 
 
 ## order_new.html
 
-order-new-order = Neue Bestellung
 order-sku-or-name = SKU oder Name
 order-any-currency = beliebig
 order-cheapest = Der günstigste

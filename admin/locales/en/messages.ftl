@@ -27,6 +27,7 @@ messages-to-you-when = Send me an email for
 messages-to-you-order = a new order
 messages-to-you-cancellation = a cancellation
 messages-to-you-return = a return request
+message-payment-link = Payment link
 message-payment-voided = Late payment was canceled
 message-back-in-stock = Product is back in stock
 message-newsletter = Subscription confirmation

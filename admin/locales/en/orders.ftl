@@ -310,7 +310,6 @@ order-stock-moves-with-order = The sale moves to the new location, and the units
 
 ## order_new.html
 
-order-new-order = New order
 order-sku-or-name = SKU or name
 order-any-currency = any
 order-cheapest = The cheapest

@@ -37,6 +37,24 @@ fn check_outcomes(BatchOutcomes { outcomes }: &BatchOutcomes) -> Result<(), Refu
     Err(ProblemResponse::from(Problem::new(ProblemType::OrderConflict).detail(detail)).into())
 }
 
+/// What an order or a draft would cost.
+pub(super) fn price(answer: &Resource) -> Result<Next, Refused> {
+                let QuoteResponse {
+                    quote,
+                    rates_source,
+                    ..
+                } = answer.parse()?;
+                let name = quote.cost.shipping_method_name;
+                let method = name.unwrap_or(quote.cost.shipping_method);
+                let sentence = quote::sentence(quote.to_pay, &method);
+                let mut shown = json!({"sentence": sentence});
+                // The page lists the shop's own methods, which a quote hook replaces.
+                if rates_source == RatesSource::Hook {
+                    shown["methods"] = json!(quote.shipping_methods);
+                }
+    Ok(Next::Quote(shown))
+}
+
 impl Sender<'_> {
     /// What to show of a response. `None` for commands that only lead to the next page.
     pub(super) async fn result(
@@ -67,22 +85,7 @@ impl Sender<'_> {
                 Next::Page(templates::email(&answer.parse::<EmailPreview>()?.html))
             }
             ["quotes"] => Next::Quote(self.test_cart(form, answer).await?),
-            ["orders"] if form.get("only_price:flag") == Some("true") => {
-                let QuoteResponse {
-                    quote,
-                    rates_source,
-                    ..
-                } = answer.parse()?;
-                let name = quote.cost.shipping_method_name;
-                let method = name.unwrap_or(quote.cost.shipping_method);
-                let sentence = quote::sentence(quote.to_pay, &method);
-                let mut shown = json!({"sentence": sentence});
-                // The page lists the shop's own methods, which a quote hook replaces.
-                if rates_source == RatesSource::Hook {
-                    shown["methods"] = json!(quote.shipping_methods);
-                }
-                Next::Quote(shown)
-            }
+            ["orders"] if form.get("only_price:flag") == Some("true") => price(answer)?,
             ["orders", "batch"] => return check_outcomes(&answer.parse()?).map(|()| None),
             _ => return Ok(None),
         }))

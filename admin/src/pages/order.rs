@@ -74,6 +74,19 @@ pub(super) struct PackingSlip<'a> {
     sender: Option<&'a str>,
     awaits_prepayment: bool,
     lines: Vec<PackedLine<'a>>,
+    /// The numbers of the further orders in the parcel.
+    others: Vec<&'a str>,
+}
+
+impl<'a> PackingSlip<'a> {
+    /// Adds the orders that ship in the same parcel.
+    pub(super) fn with(mut self, others: &'a [OrderDetail]) -> Self {
+        for other in others {
+            self.others.push(&other.order.number);
+            self.lines.extend(packing_slip(other, false).lines);
+        }
+        self
+    }
 }
 
 #[derive(Serialize)]
@@ -110,5 +123,6 @@ pub(super) fn packing_slip(detail: &OrderDetail, is_seller: bool) -> PackingSlip
         sender: own.and_then(|own| own.name.as_deref()),
         awaits_prepayment: detail.awaits_prepayment(),
         lines: lines.filter(|line| line.units > 0).collect(),
+        others: Vec::new(),
     }
 }

@@ -90,6 +90,12 @@ pub(crate) const VARIANTS: &str = "products/variants?{query}";
 const TAGS: (&str, &str) = ("tags", "products/tags");
 /// Products that a discount can choose from a list.
 const NEWEST: (&str, &str) = ("newest", "products/variants?limit=100");
+/// The choices in the form of an order or a draft.
+const ORDER_FORM: &[(&str, &str)] = &[
+    MARKETS,
+    ("methods", "shipping?limit=200"),
+    ("newest", "products/variants?state=published&limit=50"),
+];
 const IMPORTED: (&str, &str) = ("imported", "imported-orders?q={q}&limit=10");
 const UNDELIVERED: (&str, &str) = ("undelivered", "messages?undelivered=true");
 /// The orders that will be shipped, cancelled or refunded in a moment.
@@ -157,16 +163,12 @@ pub(crate) const ALL: &[Page] = &[
         Some("imported-orders/{id}"),
         &[],
     ),
-    page(
-        "/orders/new",
-        "order_new.html",
-        None,
-        &[
-            MARKETS,
-            ("methods", "shipping?limit=200"),
-            ("newest", "products/variants?state=published&limit=50"),
-        ],
-    ),
+    page("/orders/new", "order_new.html", None, ORDER_FORM),
+    page("/orders/{id}/add", "order_new.html", Some("orders/{id}"), ORDER_FORM),
+    page("/drafts", "drafts.html", Some("drafts?{query}"), &[]),
+    page("/drafts/new", "order_new.html", None, ORDER_FORM),
+    page("/drafts/{id}", "draft.html", Some("drafts/{id}"), &[("price", "drafts/{id}/quote")]),
+    page("/drafts/{id}/edit", "order_new.html", Some("drafts/{id}"), ORDER_FORM),
     page(
         ORDER,
         "order.html",

@@ -1,14 +1,17 @@
 //! Reads the orders that staff select for a bulk action.
 
+use std::collections::BTreeSet;
+
 use futures_util::future::{join_all, try_join_all};
 use orders_api::{
     UnitsToFetch,
     redacted::{Order, OrderDetail},
 };
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Deserialize;
 use serde_json::{Value, json};
 use storefront_service::invalid;
-use storefront_types::Page;
+use storefront_types::{OrderId, Page};
 
 use crate::{
     i18n::t,
@@ -54,6 +57,41 @@ pub(super) async fn orders(
     Ok(orders)
 }
 
+#[derive(Deserialize)]
+struct Named {
+    id: OrderId,
+}
+
+#[derive(Deserialize)]
+struct SharedParcel {
+    order: Named,
+    #[serde(default)]
+    ships_with: Vec<Named>,
+}
+
+/// Each of the orders with those that ship with it, also if staff have not selected them. No order
+/// is in two parcels.
+pub(super) async fn parcels(
+    reader: &Reader<'_>,
+    orders: Vec<Resource>,
+) -> Result<Vec<(Resource, Vec<OrderDetail>)>, ReadError> {
+    let mut packed = BTreeSet::new();
+    let mut parcels = Vec::new();
+    for first in orders {
+        let SharedParcel { order, ships_with } = first.parse()?;
+        if packed.contains(&order.id) {
+            continue;
+        }
+        let mut others = Vec::new();
+        for Named { id } in ships_with {
+            packed.insert(id);
+            others.push(reader.read(&format!("orders/{id}")).await?);
+        }
+        parcels.push((first, others));
+    }
+    Ok(parcels)
+}
+
 async fn units_to_pick(reader: &Reader<'_>, order: &Order) -> Option<(String, Vec<UnitsToFetch>)> {
     let lines = reader.read(&format!("orders/{}/places", order.id)).await;
     Some((order.number.clone(), lines.ok()?))
@@ -64,9 +102,6 @@ pub(super) async fn pick_list(
     reader: &Reader<'_>,
     orders: &[OrderDetail],
 ) -> Option<Vec<Location>> {
-    if orders.len() < 2 {
-        return None;
-    }
     let mut needed = Vec::new();
     for orders in orders.chunks(CONCURRENT_READS) {
         for units in join_all(

@@ -138,16 +138,24 @@ impl Sources<'_> {
 
     async fn packing_slips(&self) -> Result<Variables, ReadError> {
         let orders = selection::orders(self.reader, &self.query.pairs).await?;
-        let details: Vec<OrderDetail> = orders
-            .iter()
-            .map(Resource::parse)
-            .collect::<Result<_, _>>()?;
-        let picking = selection::pick_list(self.reader, &details).await;
         let is_seller = self.reader.staff.seller.is_some();
-        let slip = |detail| model(&order::packing_slip(detail, is_seller));
+        let mut main = Vec::new();
+        let mut slips = Vec::new();
+        let mut details = Vec::new();
+        for (first, others) in selection::parcels(self.reader, orders).await? {
+            let detail: OrderDetail = first.parse()?;
+            main.push(first.to_value());
+            slips.push(model(&order::packing_slip(&detail, is_seller).with(&others)));
+            details.push(detail);
+            details.extend(others);
+        }
+        let picking = match slips.len() {
+            0 | 1 => None,
+            _ => selection::pick_list(self.reader, &details).await,
+        };
         Ok(vec![
-            ("main", orders.iter().map(Resource::to_value).collect()),
-            ("slips", details.iter().map(slip).collect()),
+            ("main", main.into()),
+            ("slips", slips.into()),
             ("picking", model(&picking)),
         ])
     }

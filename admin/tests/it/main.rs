@@ -10,6 +10,7 @@ mod billing;
 mod country;
 mod deliveries;
 mod discounts;
+mod drafts;
 mod every_page;
 mod example;
 mod forms;
