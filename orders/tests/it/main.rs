@@ -19,6 +19,7 @@ mod customer_discounts;
 mod dashboard;
 mod database;
 mod digital;
+mod drafts;
 mod dropped_requests;
 mod durability;
 mod encrypted;

@@ -11,6 +11,7 @@ mod conventions;
 mod coupons;
 mod crossings;
 mod digital_goods;
+mod drafts;
 mod drills;
 mod far_regions;
 mod faults;

@@ -56,6 +56,7 @@ pub(crate) async fn take(running: &Running, screen: &mut Screen) {
         "/newsletter",
         "/withdrawal",
         "/offline",
+        "/pay/incomplete",
         "/nothing",
     ] {
         screen.visit(path);

@@ -315,6 +315,10 @@ fn new_object(path: &str, tag: &str, receiver: &TcpListener) -> Value {
         "api-keys" => json!({"name": name, "permissions": ["stock"], "days": 1}),
         "categories" => json!({"path": name}),
         "discounts" => json!({"code": name, "effect": {"kind": "order", "off": {"ppm": 1}}}),
+        "drafts" => {
+            let address = json!({"name": name, "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
+            json!({"delivery_address": address, "lines": [{"sku": format!("CALM-{tag}"), "quantity": 1}]})
+        }
         "markets" => {
             json!({"countries": ["IS"], "default_country": "IS", "language": "en", "tax_included": true})
         }
