@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use catalog_api::{CurrentBrand, SellerNotice};
 use notifications_api::{ConsentSource, NoticeDetails, NoticeKind, Recipient};
-use orders_api::{BankAccountNotice, ConsumerRules, OrderWithBrowsers, PaymentLinkNotice, PushSubscription};
+use orders_api::{
+    BankAccountNotice, ConsumerRules, OrderWithBrowsers, PaymentLinkNotice, PushSubscription,
+};
 use serde::Deserialize;
 use storefront_service::background_context;
 use storefront_token::Viewer;
@@ -124,7 +126,10 @@ impl Delivery {
             }
             PAYMENT_LINK => {
                 let notice = PaymentLinkNotice::deserialize(&message.data)?;
-                (Letter::payment_link(texts, shop, notice), Some(Topic::Orders))
+                (
+                    Letter::payment_link(texts, shop, notice),
+                    Some(Topic::Orders),
+                )
             }
             PAYMENT_VOIDED => {
                 let amount = Money::deserialize(&message.data["amount"])?;

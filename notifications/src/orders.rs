@@ -5,8 +5,8 @@ use std::time::Duration;
 use http::StatusCode;
 use orders_api::{
     BankAccountNotice, ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell,
-    OrdersToTellRequest, PartForSeller, PaymentLinkNotice, PublicBusiness, SkuOnSale, SkusOnSale, StockRequest,
-    VoidedPayment, paths,
+    OrdersToTellRequest, PartForSeller, PaymentLinkNotice, PublicBusiness, SkuOnSale, SkusOnSale,
+    StockRequest, VoidedPayment, paths,
 };
 use storefront_service::background_context;
 use storefront_tls::{Peers, failover::Primary};
@@ -60,7 +60,10 @@ impl Orders {
     }
 
     /// Returns `None` unless the draft is open.
-    pub(crate) async fn payment_link(&self, draft: Uuid) -> Result<Option<PaymentLinkNotice>, String> {
+    pub(crate) async fn payment_link(
+        &self,
+        draft: Uuid,
+    ) -> Result<Option<PaymentLinkNotice>, String> {
         let path = paths::PAYMENT_LINK_NOTICE.replace("{id}", &draft.to_string());
         self.find(&path).await
     }

@@ -23,7 +23,10 @@ use uuid::Uuid;
 
 use crate::state::database_error;
 use crate::template::{self, Templates};
-use crate::{kind, mail_check, newsletter, orders::Orders, payment_link, queue::Queue, recipient::Target, texts::texts, webhook};
+use crate::{
+    kind, mail_check, newsletter, orders::Orders, payment_link, queue::Queue, recipient::Target,
+    texts::texts, webhook,
+};
 
 #[derive(Serialize, FromRow, ToSchema)]
 struct SentMessage {

@@ -39,19 +39,19 @@ fn check_outcomes(BatchOutcomes { outcomes }: &BatchOutcomes) -> Result<(), Refu
 
 /// What an order or a draft would cost.
 pub(super) fn price(answer: &Resource) -> Result<Next, Refused> {
-                let QuoteResponse {
-                    quote,
-                    rates_source,
-                    ..
-                } = answer.parse()?;
-                let name = quote.cost.shipping_method_name;
-                let method = name.unwrap_or(quote.cost.shipping_method);
-                let sentence = quote::sentence(quote.to_pay, &method);
-                let mut shown = json!({"sentence": sentence});
-                // The page lists the shop's own methods, which a quote hook replaces.
-                if rates_source == RatesSource::Hook {
-                    shown["methods"] = json!(quote.shipping_methods);
-                }
+    let QuoteResponse {
+        quote,
+        rates_source,
+        ..
+    } = answer.parse()?;
+    let name = quote.cost.shipping_method_name;
+    let method = name.unwrap_or(quote.cost.shipping_method);
+    let sentence = quote::sentence(quote.to_pay, &method);
+    let mut shown = json!({"sentence": sentence});
+    // The page lists the shop's own methods, which a quote hook replaces.
+    if rates_source == RatesSource::Hook {
+        shown["methods"] = json!(quote.shipping_methods);
+    }
     Ok(Next::Quote(shown))
 }
 

@@ -145,7 +145,9 @@ impl Sources<'_> {
         for (first, others) in selection::parcels(self.reader, orders).await? {
             let detail: OrderDetail = first.parse()?;
             main.push(first.to_value());
-            slips.push(model(&order::packing_slip(&detail, is_seller).with(&others)));
+            slips.push(model(
+                &order::packing_slip(&detail, is_seller).with(&others),
+            ));
             details.push(detail);
             details.extend(others);
         }

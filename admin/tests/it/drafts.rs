@@ -51,7 +51,9 @@ async fn linked_orders_share_a_packing_slip_and_a_tracking_number() {
     ];
     let shop = Shop::start(&answers).await;
     for selected in ["items=1", "items=1&items=2"] {
-        let print = shop.open(&format!("/orders/packing-slips?{selected}")).await;
+        let print = shop
+            .open(&format!("/orders/packing-slips?{selected}"))
+            .await;
         assert_eq!(print.text.matches("class=\"slip\"").count(), 1, "{print}");
         for part in ["N-1 + N-2", "Lamp", "Mug"] {
             print.has(part);
@@ -59,7 +61,9 @@ async fn linked_orders_share_a_packing_slip_and_a_tracking_number() {
     }
     let typed = [("items/#0/tracking:text!", "JD01")];
     let table = "/orders/tracking?items=1&items=2";
-    shop.submit(table, "/do/order-batches", &typed).await.expect(303);
+    shop.submit(table, "/do/order-batches", &typed)
+        .await
+        .expect(303);
     assert_eq!(
         shop.got("POST order-batches").unwrap()["items"],
         json!([{"id": "1", "tracking": "JD01", "version": 3}, {"id": "2", "tracking": "JD01"}])

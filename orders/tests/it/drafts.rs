@@ -19,7 +19,8 @@ fn address() -> Value {
 /// Two lamps of 20.00.
 fn fields(terms: &Value) -> Value {
     let lines = json!([{"sku": "LAMP", "quantity": 2}]);
-    let mut fields = json!({"delivery_address": address(), "contact": {"email": ADA}, "lines": lines});
+    let mut fields =
+        json!({"delivery_address": address(), "contact": {"email": ADA}, "lines": lines});
     for (name, value) in terms.as_object().unwrap() {
         fields[name] = value.clone();
     }
@@ -131,7 +132,11 @@ async fn a_draft_is_bought_once_and_only_on_its_last_terms() {
     let raced = staff.command("drafts", &half).await;
     let (eve, locked) = at_checkout(&orders, &raced).await;
     let by_staff = || place(&staff, &raced, None).into_future();
-    tokio::join!(buy(&eve, &locked, VISA).into_future(), by_staff(), by_staff());
+    tokio::join!(
+        buy(&eve, &locked, VISA).into_future(),
+        by_staff(),
+        by_staff()
+    );
     assert_eq!(shop.running.stock("LAMP").await.available(), 98);
 }
 

@@ -35,7 +35,10 @@ pub(crate) fn personal() -> Router<Shop> {
             link_pages::FILL,
             get(link_pages::form).post(link_pages::fill),
         )
-        .route(payment_link::OPEN, back_to("/cart").post(payment_link::open))
+        .route(
+            payment_link::OPEN,
+            back_to("/cart").post(payment_link::open),
+        )
         .route("/cart/add", back_to("/cart").post(cart_pages::add))
         .route("/cart/again", back_to("/cart").post(order_pages::add_again))
         .route("/cart/update", back_to("/cart").post(cart_pages::update))

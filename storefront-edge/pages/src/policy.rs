@@ -58,7 +58,9 @@ pub(crate) fn is_sensitive(target: &str) -> bool {
 pub(crate) fn has_secret(target: &str) -> bool {
     let (_, rest) = split(target);
     let (path, query) = rest.split_once('?').unwrap_or((rest, ""));
-    path.starts_with("/continue/") || path.starts_with("/pay/") || query.split('&').any(|pair| pair.starts_with("token="))
+    path.starts_with("/continue/")
+        || path.starts_with("/pay/")
+        || query.split('&').any(|pair| pair.starts_with("token="))
 }
 
 #[cfg(test)]

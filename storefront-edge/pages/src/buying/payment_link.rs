@@ -94,7 +94,8 @@ async fn fill(
     let cart = &opened.cart;
     if !opened.is_filled {
         let goods = goods::look_up(shop, context, cart.lines.iter().map(|line| &line.sku)).await;
-        let content = context! { secret => Serde(form.secret), ..cart_pages::content(cart, &goods) };
+        let content =
+            context! { secret => Serde(form.secret), ..cart_pages::content(cart, &goods) };
         return Ok(html::private(shop, StatusCode::CONFLICT, TEMPLATE, content));
     }
     metrics::counter!("edge_links_opened_total", "kind" => "pay").increment(1);

@@ -79,7 +79,10 @@ async fn an_added_item_is_ordered_with_its_link_and_ships_with_the_first_order()
     let checkout = browser.get(&next).await.expect(200).text;
     assert_has(&checkout, &["$17.10", "Ada Moreno", "Payment link", &email]);
     let priced = quote_fields(&checkout);
-    let choices = [("contact", email.as_str()), ("shipping_method", priced[2].1)];
+    let choices = [
+        ("contact", email.as_str()),
+        ("shipping_method", priced[2].1),
+    ];
     let form = [&ADDRESS[..], &priced, &choices].concat();
     let second = target_of(browser.form("/checkout", &form).await);
     let second = second.trim_start_matches("/orders/");
