@@ -41,6 +41,7 @@ const NOT_SHARED: &str = ",
             (select coalesce(sum(quantity), 0) from order_item where order_id = sold.id and position < 0 and sku like 'giftcard:%')
             - (select coalesce(sum((body ->> 'quantity')::bigint), 0) from order_effect
                where order_id = sold.id and version > 0 and kind = 'restock' and body ->> 'sku' like 'giftcard:%')
+            - (select coalesce(sum((change #>> '{breakdown,to_store_credit}')::bigint), 0) from order_transition where order_id = sold.id)
             + case when quote ? 'pay_later' then
                 (select coalesce(sum(case change ->> 'kind' when 'paid_back' then -1 else 1 end * (change ->> 'amount')::bigint), 0)
                  from order_transition where order_id = sold.id and change ->> 'kind' in ('paid', 'received', 'paid_back'))

@@ -41,6 +41,7 @@ pub mod redacted;
 mod refund;
 mod seller_fulfilment;
 mod shipping_offer;
+mod store_credit;
 mod sub_order;
 mod visits;
 mod voided_payment;
@@ -116,6 +117,7 @@ pub use refund::{
 };
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
+pub use store_credit::StoreCredit;
 pub use sub_order::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,

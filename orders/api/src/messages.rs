@@ -48,6 +48,14 @@ storefront_types::declare_messages! {
         "an amount is all that goes back; leave this out, or name items without an amount";
     shipping_is_owed() =
         "the shopper withdrew from the contract, so the shipping goes back with the last item";
+    no_credit_after_withdrawal() =
+        "the shopper withdrew from the contract, so the money must go back to the payment method; refund it without store credit";
+    no_credit_for_sellers() =
+        "the goods of sellers cannot be exchanged or refunded as store credit; refund them to the payment method";
+    no_money_for_credit() =
+        "the shop does not hold the money of these items, so it cannot give store credit; record the payment first, or refund without store credit";
+    credit_needs_upgrade() =
+        "an earlier version of orders is still running, and would not count store credit; finish the upgrade, and try again";
     amount_of_several_sellers() =
         "these items belong to several sellers; refund an amount for the items of each one";
     preview_needs_refund() = "only a cancellation or a refund has a preview";

@@ -58,7 +58,7 @@ impl RefundRow {
 }
 
 /// A refund as the shop decided it. The order's history has it as `change.breakdown`. The rows add up
-/// to the refund, and so do the four amounts, which are in minor units.
+/// to the refund, and so do the other amounts, which are in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct RefundBreakdown {
@@ -66,10 +66,17 @@ pub struct RefundBreakdown {
     /// The shopper has this money already, from a refund in the payment provider's dashboard.
     pub offset: i64,
     pub to_gift_cards: i64,
+    /// The shopper gets it as a new gift card.
+    #[serde(default, skip_serializing_if = "is_zero")]
+    pub to_store_credit: i64,
     /// The provider sends it, or staff do for a manual payment.
     pub to_payment: i64,
     /// The shopper has not paid this, and owes as much less.
     pub not_charged: i64,
+}
+
+const fn is_zero(amount: &i64) -> bool {
+    *amount == 0
 }
 
 impl RefundBreakdown {
@@ -112,7 +119,7 @@ impl RefundBreakdown {
 }
 
 /// What a cancellation, a return or a refund would give back. A seller gets only its own rows, and 0
-/// for the four amounts that say where the money goes.
+/// for the amounts that say where the money goes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
 pub struct RefundPreview {
@@ -195,6 +202,9 @@ pub struct RefundWithTerms {
     /// As in a return, for shipped `lines` without `amount`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deduction: Option<Money>,
+    /// As in a return.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub as_store_credit: bool,
 }
 
 /// `POST /admin/v1/orders/{id}/return`, with an `Idempotency-Key`.
@@ -220,4 +230,8 @@ pub struct ReturnWithTerms {
     /// `refunds`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deduction: Option<Money>,
+    /// The shopper gets a new gift card instead of the money. Needs the permissions `refunds` and
+    /// `gift-cards`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub as_store_credit: bool,
 }

@@ -64,6 +64,10 @@ const IDLE_MS: &str = "5000";
 /// its locks. The probes of every [`Session`] only notice a client that vanished between statements.
 const NOTICED_WHEN_GONE: [(&str, &str); 1] = [("tcp_user_timeout", "20000")];
 
+/// Tells the other instances which stored data this one can read. Releases up to `2eb37e8e` call their
+/// pool `orders`.
+const POOL_NAME: &str = "orders format 4";
+
 /// All calls of this process share one circuit breaker.
 static CIRCUIT_BREAKER: Mutex<CircuitBreaker> = Mutex::new(CircuitBreaker::new());
 
@@ -89,8 +93,16 @@ pub fn pool(url: &str) -> Result<Connections, sqlx::Error> {
     let holds = [("storefront.holds_after_rewind", "yes")];
     let settings = bounds.into_iter().chain(plans).chain(holds);
     let session = Session::new(settings.chain(NOTICED_WHEN_GONE));
-    let options = url.parse::<PgConnectOptions>()?.application_name("orders");
+    let options = url.parse::<PgConnectOptions>()?.application_name(POOL_NAME);
     Ok(Connections::new(options, session))
+}
+
+/// Returns whether an instance of a release up to `2eb37e8e` is connected. Its jobs keep its pool open.
+pub async fn has_older_instance(sql: impl sqlx::PgExecutor<'_>) -> Result<bool, sqlx::Error> {
+    let is_connected = sqlx::query_scalar(
+        "select exists (select from pg_stat_activity where datname = current_database() and application_name = 'orders')",
+    );
+    is_connected.fetch_one(sql).await
 }
 
 /// The session of a connection outside of the pool, which holds locks for a long time.

@@ -447,8 +447,12 @@ impl Documents {
             Kind::CreditNote => {
                 let mut credits = order.credits.iter();
                 let credit = credits.find(|credit| credit.version == due.version)?;
+                // Only the whole order knows where the money went.
+                let mut refunds = whole.credits.iter().filter(|_| seller.is_none());
+                let refund = refunds.find(|refund| refund.version == due.version);
+                let store_credit = refund.map_or(0, |one| one.breakdown().to_store_credit);
                 Some(Content {
-                    particulars: Particulars::of_credit_note(order),
+                    particulars: Particulars::of_credit_note(order, store_credit),
                     ..Content::credit_note(order, credit, &issuer)
                 })
             }

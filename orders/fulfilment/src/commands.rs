@@ -10,6 +10,7 @@ use orders_outbox::{ReturnedUnits, Units, UnitsAt};
 use orders_pricing::MAX_AMOUNT;
 use orders_records::{OrderCommand, RefundTerms, TransitionRequest, WantedRefund};
 use storefront_service::{ProblemResponse, Staff, expected_version, invalid, invalid_field};
+use storefront_token::Permission;
 use storefront_types::Money;
 use texts::clean;
 
@@ -144,7 +145,20 @@ pub(crate) fn cancel(said: &CancelCommand) -> Result<OrderCommand, ProblemRespon
 }
 
 pub(crate) fn refund(said: &RefundWithTerms) -> Result<OrderCommand, ProblemResponse> {
-    Ok(refund_of_any_sub_order(said)?.for_seller(said.seller.as_ref()))
+    let command = credited(refund_of_any_sub_order(said)?, said.as_store_credit)?;
+    Ok(command.for_seller(said.seller.as_ref()))
+}
+
+/// Store credit is a new gift card. Whoever can correct the order's contact could obtain its code.
+pub(crate) fn credited(
+    command: OrderCommand,
+    is_credit: bool,
+) -> Result<OrderCommand, ProblemResponse> {
+    if let Some(staff) = Staff::current().filter(|_| is_credit) {
+        staff.require(Permission::Refunds)?;
+        staff.require(Permission::GiftCards)?;
+    }
+    Ok(command.credited(is_credit))
 }
 
 fn refund_of_any_sub_order(said: &RefundWithTerms) -> Result<OrderCommand, ProblemResponse> {

@@ -1,7 +1,7 @@
 //! An order in the admin API: the released types, with the fields that integrations need beside theirs.
 
 use axum::response::Response;
-use orders_api::{Order, OrderDetail, OrderSummary, RatesSource};
+use orders_api::{Order, OrderDetail, OrderSummary, RatesSource, StoreCredit};
 use orders_http::{Answer, calling_seller, database_failed};
 use orders_pricing::Quote;
 use orders_records::OrderAggregate;
@@ -45,6 +45,14 @@ struct LastWrite {
 struct OrderRates {
     #[schema(inline)]
     rates_source: RatesSource,
+}
+
+#[derive(Serialize, ToSchema)]
+pub(crate) struct IssuedCredit {
+    /// The gift cards that refunds have issued, the oldest first. Sellers get none.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(inline)]
+    pub(crate) store_credit: Vec<StoreCredit>,
 }
 
 /// One row of `GET /admin/v1/orders`.
@@ -169,6 +177,7 @@ pub(crate) fn describe(api: &mut OpenApi) {
         ("OrderDetail", OrderRates::schema()),
         ("OrderDetail", OwnFields::schema()),
         ("OrderDetail", LinkedOrders::schema()),
+        ("OrderDetail", IssuedCredit::schema()),
     ] {
         if let (Some(RefOr::T(schema)), RefOr::T(more)) = (components.schemas.get_mut(name), more) {
             add_properties(schema, &more);

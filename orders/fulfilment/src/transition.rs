@@ -4,7 +4,7 @@ use orders_api::messages;
 use orders_http::{database_failed, failed, no_such_order, unavailable};
 use orders_outbox::{Units, UnitsAt};
 use orders_records::{
-    OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, origins, places,
+    NoCredit, OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, origins, places,
     record_now,
 };
 use serde_json::json;
@@ -239,6 +239,12 @@ fn problem(refused: &Refused) -> Problem {
             conflict(messages::deduction_too_high(possible)).member("possible", possible)
         }
         Refused::ShippingIsOwed => conflict(messages::shipping_is_owed()),
+        Refused::NoCredit(why) => conflict(match why {
+            NoCredit::Withdrawal => messages::no_credit_after_withdrawal(),
+            NoCredit::SellersGoods => messages::no_credit_for_sellers(),
+            NoCredit::NotHeld => messages::no_money_for_credit(),
+            NoCredit::OlderInstance => messages::credit_needs_upgrade(),
+        }),
         Refused::SeveralSellers => invalid_field("lines", messages::amount_of_several_sellers()).0,
         Refused::UnknownPayment { version } => {
             conflict(messages::manual_payment_not_found(version))

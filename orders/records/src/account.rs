@@ -2,6 +2,7 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
+use orders_api::RefundBreakdown;
 use orders_pricing::Quote;
 
 /// Money that staff recorded.
@@ -21,8 +22,12 @@ pub(crate) struct Entry {
 pub(crate) struct Account {
     /// Gift cards paid this part of the price.
     cards: i64,
-    /// The part of the refunds that went to them.
+    /// The part of their money that went back to them, or became store credit.
     pub(crate) to_cards: i64,
+    /// The part of the refunds that became store credit.
+    credited: i64,
+    /// The part of that which the shopper had not paid with gift cards.
+    pub(crate) credited_payment: i64,
     /// The shopper pays the rest.
     price: i64,
     entries: Vec<Entry>,
@@ -31,6 +36,8 @@ pub(crate) struct Account {
     pub(crate) at_provider: i64,
     /// What went back in the provider's dashboard beyond the refunds that offset it. Set likewise.
     pub(crate) unmatched: i64,
+    /// The first balances of the order's store credit. Set likewise.
+    pub(crate) issued_credit: i64,
 }
 
 impl Account {
@@ -38,10 +45,13 @@ impl Account {
         Self {
             cards: quote.total - quote.to_pay,
             to_cards: 0,
+            credited: 0,
+            credited_payment: 0,
             price: quote.to_pay,
             entries: Vec::new(),
             at_provider: 0,
             unmatched: 0,
+            issued_credit: 0,
         }
     }
 
@@ -58,6 +68,24 @@ impl Account {
         self.cards - self.to_cards
     }
 
+    /// The part of this much store credit that gift cards had paid.
+    pub(crate) fn credit_of_cards(&self, credit: i64) -> i64 {
+        self.on_cards().min(credit).max(0)
+    }
+
+    /// Store credit that the shopper has, and whose refund PostgreSQL has lost.
+    pub(crate) fn unrecorded_credit(&self) -> i64 {
+        (self.issued_credit - self.credited).max(0)
+    }
+
+    /// Counts what a refund gives to gift cards, old or new.
+    pub(crate) fn count_cards(&mut self, refund: &RefundBreakdown) {
+        let of_cards = self.credit_of_cards(refund.to_store_credit);
+        self.to_cards += of_cards + refund.to_gift_cards;
+        self.credited += refund.to_store_credit;
+        self.credited_payment += refund.to_store_credit - of_cards;
+    }
+
     /// The money that staff received, without what they sent back.
     pub(crate) fn received(&self) -> i64 {
         self.entries.iter().map(|entry| entry.amount).sum()
@@ -68,7 +96,7 @@ impl Account {
     pub(crate) fn balance(&self, refunded: i64) -> i64 {
         let owed = self.price - (refunded - self.to_cards).clamp(0, self.price);
         let waived: i64 = self.entries.iter().map(|entry| entry.waived).sum();
-        let held = self.received() + self.at_provider;
+        let held = self.received() + self.at_provider - self.credited_payment;
         (owed - waived).max(0) - held
     }
 

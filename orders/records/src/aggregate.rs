@@ -3,6 +3,7 @@
 mod balance;
 mod labels;
 mod preview;
+mod store_credit;
 mod sub_orders;
 
 use std::collections::BTreeSet;
@@ -29,6 +30,7 @@ use crate::{
     gift_cards,
     link::ContactVersion,
     state::{LineState, OrderState},
+    store_credit::CreditCard,
 };
 
 /// An order with its history and its unfinished effects.
@@ -54,6 +56,8 @@ pub struct OrderAggregate {
     history: Vec<HistoryEntry>,
     effects: Vec<EffectRow>,
     payment: Option<PaymentRow>,
+    /// The oldest first.
+    credit_cards: Vec<CreditCard>,
 }
 
 /// A refund, as the order before and after it.
@@ -138,6 +142,8 @@ pub(crate) const ASKED_ORDER: &str = "
             order by wanted.version, wanted.id) as effects,
         (select jsonb_build_object('state', state, 'amount', amount, 'waits_for_shipment', due_at is null,
              'refunded_at_provider', refunded_at_provider) from payment where order_id = asked.id) as payment,
+        array(select jsonb_build_object('id', id, 'amount', amount, 'number', credit_number, 'version', credit_version, 'is_active', is_active)
+              from gift_card where credit_order = asked.id order by credit_number) as credit_cards,
         array(select sku from opened_download where order_id = asked.id) as opened
     from shop_order where id = asked.id limit 1";
 
@@ -173,6 +179,7 @@ impl OrderAggregate {
         let history: Vec<Json<TransitionRow>> = order.try_get("history")?;
         let effects: Vec<Json<EffectRow>> = order.try_get("effects")?;
         let payment: Option<Json<PaymentRow>> = order.try_get("payment")?;
+        let credit_cards: Vec<Json<CreditCard>> = order.try_get("credit_cards")?;
         let own_fields: Option<Json<OwnFields>> = order.try_get("own_fields")?;
         let mut aggregate = Self {
             id: OrderId::new(order.try_get("id")?),
@@ -193,6 +200,7 @@ impl OrderAggregate {
             history: Vec::new(),
             effects: effects.into_iter().map(|effect| effect.0).collect(),
             payment: payment.map(|payment| payment.0),
+            credit_cards: credit_cards.into_iter().map(|card| card.0).collect(),
         };
         // The shopper cannot withdraw from a download that has begun (Directive 2011/83/EU, article
         // 16, letter m).
@@ -261,6 +269,7 @@ impl OrderAggregate {
             history: Vec::new(),
             effects: Vec::new(),
             payment: None,
+            credit_cards: Vec::new(),
         };
         aggregate.placed_entry();
         aggregate
@@ -303,6 +312,7 @@ impl OrderAggregate {
             });
         }
         self.count_provider();
+        self.state.account.issued_credit = self.credit_cards.iter().map(|card| card.amount).sum();
         Ok(())
     }
 

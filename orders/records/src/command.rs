@@ -94,6 +94,15 @@ pub enum Command {
         terms: Terms,
         command: Box<Command>,
     },
+    /// A cancellation, a return or a refund whose money becomes store credit.
+    AsCredit {
+        /// In minor units. The rest goes back as usual. A retry may find another price.
+        #[serde(skip)]
+        limit: Option<i64>,
+        /// What the credit pays in an exchange.
+        replacement: Option<Replacement>,
+        command: Box<Command>,
+    },
     RequestReturn {
         lines: Vec<Units>,
         /// The shopper withdraws from the contract, so the shop cannot decline.
@@ -178,6 +187,26 @@ pub struct Terms {
     pub total: Option<Money>,
 }
 
+/// What a shopper gets in an exchange. The history has it beside the refund, so that staff can finish
+/// the exchange after a crash.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Replacement {
+    pub draft_id: Uuid,
+    pub lines: Vec<ReplacementLine>,
+    /// The price of its shipping in minor units.
+    pub shipping: i64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct ReplacementLine {
+    pub sku: Sku,
+    pub quantity: u32,
+    /// The price that the shopper paid for another variant, in minor units. By default, that of the
+    /// catalog.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub unit_price: Option<i64>,
+}
+
 impl Command {
     /// Limits the command to the sub-order of a seller, if there is one.
     pub fn for_seller(self, seller: Option<&SellerId>) -> Self {
@@ -213,6 +242,25 @@ impl Command {
         }
     }
 
+    /// Sends the refund to store credit, if `is_credit`.
+    pub fn credited(self, is_credit: bool) -> Self {
+        match is_credit {
+            true => Self::AsCredit {
+                limit: None,
+                replacement: None,
+                command: Box::new(self),
+            },
+            false => self,
+        }
+    }
+
+    pub(crate) const fn replacement(&self) -> Option<&Replacement> {
+        match self {
+            Self::AsCredit { replacement, .. } => replacement.as_ref(),
+            _ => None,
+        }
+    }
+
     pub(crate) const fn seller(&self) -> Option<&SellerId> {
         match self {
             Self::ForSeller { seller, .. } => Some(seller),
@@ -234,6 +282,7 @@ impl Command {
             Self::ForSeller { command, .. }
             | Self::WithoutRestock { command }
             | Self::OnTerms { command, .. }
+            | Self::AsCredit { command, .. }
             | Self::AtLocation { command, .. } => command.plain(),
             _ => self,
         }
@@ -241,7 +290,7 @@ impl Command {
 
     pub fn is_without_restock(&self) -> bool {
         match self {
-            Self::ForSeller { command, .. } => command.is_without_restock(),
+            Self::ForSeller { command, .. } | Self::AsCredit { command, .. } => command.is_without_restock(),
             _ => matches!(self, Self::WithoutRestock { .. }),
         }
     }
@@ -251,6 +300,7 @@ impl Command {
             Self::ForSeller { command, .. }
             | Self::WithoutRestock { command }
             | Self::OnTerms { command, .. }
+            | Self::AsCredit { command, .. }
             | Self::AtLocation { command, .. } => command.name(),
             Self::Pay { .. } | Self::Receive { .. } => "pay",
             Self::PayBack { .. } => "pay-back",
@@ -463,6 +513,18 @@ impl Change {
     }
 }
 
+/// Why a refund cannot be store credit.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum NoCredit {
+    /// The shopper withdrew from the contract, and has a right to the money.
+    Withdrawal,
+    SellersGoods,
+    /// The shopper has not paid, or has the money already.
+    NotHeld,
+    /// An instance of an earlier release would take the credit for a debt of the shop.
+    OlderInstance,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Refused {
     /// The order's status does not allow it. `allowed` has the commands that are possible.
@@ -504,6 +566,7 @@ pub enum Refused {
     },
     /// The shopper withdrew from the contract, so the shop cannot keep the shipping.
     ShippingIsOwed,
+    NoCredit(NoCredit),
     /// An amount names lines of more than one sub-order.
     SeveralSellers,
     /// The order has another currency.

@@ -195,8 +195,11 @@ pub(crate) fn effects(
         _ => Vec::new(),
     };
     let refund = state.breakdown_of(change);
-    let cards = to_gift_cards(priced, state.account.to_cards, refund.to_gift_cards);
+    let credit = refund.to_store_credit;
+    let given = state.account.to_cards + state.account.credit_of_cards(credit);
+    let cards = to_gift_cards(priced, given, refund.to_gift_cards);
     let amount = change.refund()
+        - credit
         - cards
             .iter()
             .map(|(_, units)| i64::from(*units))

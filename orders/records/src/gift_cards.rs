@@ -26,7 +26,7 @@ const SYMBOLS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CODE_SYMBOLS: usize = 20;
 
 /// A test card pays only for test orders, and no other card does. Its code and its id begin like this.
-const TEST_CODE: &str = "TEST";
+pub(crate) const TEST_CODE: &str = "TEST";
 const TEST_ID: &str = "test-";
 
 /// No code has the letters O, I and L, so they stand for the digits that look like them.

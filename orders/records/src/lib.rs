@@ -38,6 +38,7 @@ mod rows;
 mod shares;
 mod state;
 mod store;
+mod store_credit;
 mod sub_order_store;
 pub mod testing;
 mod transitions;
@@ -51,8 +52,8 @@ pub use booking::{BookingKind, unbooked};
 pub use bulk_actions::{BatchItem, Claim, NewBatch};
 pub use columns::NewOrder;
 pub use command::{
-    Change as OrderChange, Command as OrderCommand, Covers, HOLD_TAG, REPEAT_TAG,
-    Refund as WantedRefund, Refused, Terms as RefundTerms,
+    Change as OrderChange, Command as OrderCommand, Covers, HOLD_TAG, NoCredit, REPEAT_TAG,
+    Refund as WantedRefund, Refused, Replacement, ReplacementLine, Terms as RefundTerms,
 };
 pub(crate) use effect::{EffectBody, Plan, SECOND_SALE, StockDetail, receipt_id, spread};
 pub use gift_cards::{Card, EnteredCard};

@@ -82,10 +82,11 @@ fn commission(kept: i64, terms: Commission) -> (i64, i64) {
 }
 
 /// Returns what the shop keeps of the payment and of gift cards. Too
-/// much money that waits to go back is not the shop's.
+/// much money that waits to go back is not the shop's. Store credit leaves the payment with the shop,
+/// which owes it on a gift card.
 fn received(priced: &Priced, state: &OrderState) -> (i64, i64) {
     let quote = &priced.quote;
-    let cards = state.account.on_cards();
+    let cards = state.account.on_cards() - state.account.credited_payment;
     let payment = match &state.bill {
         Some(_) => state.account.received() - state.account.excess(state.refunded),
         None => quote.total - state.refunded - cards,

@@ -19,6 +19,7 @@ mod payment;
 mod pick_up;
 mod refunds;
 mod released_refunds;
+mod store_credit;
 mod sub_orders;
 #[cfg(test)]
 mod tests;
@@ -403,6 +404,10 @@ impl OrderState {
             }
             Command::OnTerms { terms, command } => match self.decide(command)? {
                 Some(change) => self.on_terms(change, terms)?,
+                None => return Ok(None),
+            },
+            Command::AsCredit { limit, command, .. } => match self.decide(command)? {
+                Some(change) => self.credited(change, *limit)?,
                 None => return Ok(None),
             },
             Command::Refund(Refund::Lines(lines)) => {

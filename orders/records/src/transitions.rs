@@ -31,7 +31,7 @@ use crate::{
     aggregate::{self, OrderAggregate, lock},
     booking,
     by_key::ID_PARAMETER,
-    command::{Change, Command, PROVIDER_ACTOR, Refused, is_hold},
+    command::{Change, Command, NoCredit, PROVIDER_ACTOR, Refused, is_hold},
     effect::Effect,
     gift_card_refunds::{Claim, book_refund},
     gift_cards::Balances,
@@ -496,7 +496,8 @@ async fn decide(
         Err(refused) => Ok(Err(refused)),
         Ok(None) => Ok(Ok(aggregate)),
         Ok(Some(change)) => {
-            let to_cards = change.breakdown().map_or(0, |refund| refund.to_gift_cards);
+            let refund = change.breakdown();
+            let to_cards = refund.map_or(0, |one| one.to_gift_cards + one.to_store_credit);
             if can_read_provider && to_cards > 0 && aggregate.is_captured() {
                 return Ok(Err(TransitionError::ProviderUnread));
             }
@@ -532,6 +533,7 @@ async fn decide(
                 Box::pin(recorded).await?;
             }
             put_uncovered_first(sql, &mut aggregate, &change, uncovered).await?;
+            Box::pin(aggregate.issue_credit(sql, &change)).await?;
             record_steps(sql, request, &mut aggregate, change, &fingerprint, None).await?;
             Ok(Ok(aggregate))
         }
@@ -635,7 +637,26 @@ async fn judge(
         return Ok(Err(TransitionError::Refused(Refused::PaymentLost)));
     }
     let decided = aggregate.state.decide(&request.command);
+    if let Ok(Some(change)) = &decided
+        && aggregate.state.credit_to_issue(change) > 0
+        && let Err(refused) = Box::pin(check_credit(sql)).await?
+    {
+        return Ok(Err(refused));
+    }
     Ok(decided.map_err(TransitionError::Refused))
+}
+
+/// Fails while an instance cannot count store credit, or PostgreSQL may have lost some.
+async fn check_credit(sql: &mut PgConnection) -> Result<Decided<()>, sqlx::Error> {
+    if orders_db::has_older_instance(&mut *sql).await? {
+        let refused = Refused::NoCredit(NoCredit::OlderInstance);
+        return Ok(Err(TransitionError::Refused(refused)));
+    }
+    let is_compared = sqlx::query_scalar::<_, bool>("select is_compared_with_inventory()");
+    Ok(match is_compared.fetch_one(sql).await? {
+        true => Ok(()),
+        false => Err(DatabaseError::Unavailable.into()),
+    })
 }
 
 fn cancels(command: &Command) -> bool {

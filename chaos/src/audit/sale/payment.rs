@@ -89,23 +89,26 @@ fn open(record: &Record) -> i64 {
     let quote = &record.quote;
     // The amount of each entry, and what it waived.
     let mut entries: BTreeMap<i32, (i64, i64)> = BTreeMap::new();
-    // Without what went to gift cards.
+    // Without what gift cards had paid.
     let mut refunded = 0;
-    let open = |entries: &BTreeMap<i32, (i64, i64)>, refunded: i64| {
+    // Store credit counts as sent back.
+    let mut credited = 0;
+    let open = |entries: &BTreeMap<i32, (i64, i64)>, refunded: i64, credited: i64| {
         let owed = quote.to_pay - refunded;
         let received: i64 = entries.values().map(|entry| entry.0).sum();
         let waived: i64 = entries.values().map(|entry| entry.1).sum();
-        (owed - waived).max(0) - received
+        (owed - waived).max(0) - received + credited
     };
-    for ((transition, change), cards) in record.transitions.iter().zip(record.to_gift_cards()) {
-        refunded += change.refund - cards;
+    for ((transition, change), cards) in record.transitions.iter().zip(record.card_refunds()) {
+        refunded += change.refund - cards.to_cards - cards.credit_of_cards;
+        credited += cards.credit_of_payment;
         if let Some(version) = change.reverses {
             entries.remove(&version);
             continue;
         }
         let entry = match change.kind {
             ChangeKind::Paid if transition.actor != PROVIDER => {
-                let missing = open(&entries, refunded).max(0);
+                let missing = open(&entries, refunded, credited).max(0);
                 let amount = change.amount.unwrap_or(missing);
                 (amount, (missing - amount).max(0))
             }
@@ -115,5 +118,5 @@ fn open(record: &Record) -> i64 {
         };
         entries.insert(transition.version, entry);
     }
-    open(&entries, refunded)
+    open(&entries, refunded, credited)
 }

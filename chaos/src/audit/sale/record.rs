@@ -58,6 +58,8 @@ const TESTS: &str = "select id from shop_order where id = any($1) and is_test";
 const KEYS: &str =
     "select order_id, sku, count(*) from licence_key where order_id = any($1) group by 1, 2";
 
+const STORE_CREDIT: &str = "select credit_order, amount, currency::text from gift_card where credit_order = any($1)";
+
 const PROVIDING: &str =
     "select order_id from provision where order_id = any($1) and done_at is null";
 
@@ -72,6 +74,7 @@ pub(super) struct Schema {
     pub(super) has_shop_provider: bool,
     pub(super) has_hold_contacts: bool,
     pub(super) has_losses: bool,
+    has_store_credit: bool,
 }
 
 impl Schema {
@@ -80,7 +83,8 @@ impl Schema {
             "select to_regclass('awaited_payment') is not null as has_bills, to_regclass('licence_key') is not null as has_keys,
                  to_regclass('seller_document') is not null as has_documents, to_regclass('balance_due') is not null as has_balances,
                  to_regclass('test_booking') is not null as has_test_orders, to_regclass('shop_provider') is not null as has_shop_provider,
-                 to_regclass('hold_contact') is not null as has_hold_contacts, to_regclass('database_loss') is not null as has_losses",
+                 to_regclass('hold_contact') is not null as has_hold_contacts, to_regclass('database_loss') is not null as has_losses,
+                 to_regclass('gift_card_by_credit_order') is not null as has_store_credit",
         );
         tables.fetch_one(sql).await
     }
@@ -107,6 +111,8 @@ pub(super) struct Record {
     pub(super) queued: Vec<bool>,
     /// Number of licence keys by SKU.
     pub(super) keys: Vec<(String, i64)>,
+    /// The first balance and the currency of each gift card that its refunds have issued.
+    pub(super) store_credit: Vec<(i64, String)>,
     /// The shop still works on the digital goods.
     pub(super) is_providing: bool,
 }
@@ -216,6 +222,8 @@ pub(super) struct Breakdown {
     /// What the provider had refunded before.
     pub(super) offset: i64,
     pub(super) to_gift_cards: i64,
+    #[serde(default)]
+    pub(super) to_store_credit: i64,
     pub(super) to_payment: i64,
     pub(super) not_charged: i64,
 }
@@ -309,6 +317,22 @@ pub(super) struct Document {
     pub(super) is_reported: bool,
 }
 
+/// The part of a refund that gift cards get.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct CardRefund {
+    /// For the cards that paid.
+    pub(super) to_cards: i64,
+    /// Store credit for what these had paid.
+    pub(super) credit_of_cards: i64,
+    pub(super) credit_of_payment: i64,
+}
+
+impl CardRefund {
+    pub(super) const fn credit(self) -> i64 {
+        self.credit_of_cards + self.credit_of_payment
+    }
+}
+
 impl Record {
     pub(super) fn violation(&self, kind: &'static str, what: impl Into<String>) -> Violation {
         Violation::new(kind, self.order.id, what)
@@ -319,9 +343,9 @@ impl Record {
         all.find_map(|(transition, change)| (change.kind == kind).then_some(transition))
     }
 
-    /// What each change has to give to gift cards: all that they can take of the money that the provider
-    /// had not refunded before.
-    pub(super) fn to_gift_cards(&self) -> impl Iterator<Item = i64> {
+    /// What each change has to give to gift cards. Those that paid get all that they can take of the money
+    /// that the provider had not refunded before, unless it becomes store credit.
+    pub(super) fn card_refunds(&self) -> impl Iterator<Item = CardRefund> {
         let cards = self.quote.total - self.quote.to_pay;
         let mut refunded = 0;
         let mut given = 0;
@@ -330,9 +354,17 @@ impl Record {
                 Some(breakdown) => (cards - given).min(change.refund - breakdown.offset),
                 None => (cards - refunded).min(change.refund),
             };
+            let part = part.max(0);
             refunded += change.refund;
-            given += part.max(0);
-            part.max(0)
+            given += part;
+            let breakdown = change.breakdown.as_ref();
+            let credit = breakdown.map_or(0, |breakdown| breakdown.to_store_credit);
+            let credit_of_cards = part.min(credit);
+            CardRefund {
+                to_cards: part - credit_of_cards,
+                credit_of_cards,
+                credit_of_payment: credit - credit_of_cards,
+            }
         })
     }
 
@@ -410,6 +442,10 @@ pub(super) async fn batch(
     let mut keys = rows
         .of(keys, |row| Ok((row.try_get(1)?, row.try_get(2)?)))
         .await?;
+    let store_credit = schema.has_store_credit.then_some(STORE_CREDIT);
+    let mut store_credit = rows
+        .of(store_credit, |row| Ok((row.try_get(1)?, row.try_get(2)?)))
+        .await?;
     let providing = schema.has_keys.then_some(PROVIDING);
     let providing = rows.of(providing, |_| Ok(())).await?;
     let outdated = schema.has_balances.then_some(OUTDATED);
@@ -438,6 +474,7 @@ pub(super) async fn batch(
             documents: take(&mut documents, id),
             queued: take(&mut queued, id),
             keys: take(&mut keys, id),
+            store_credit: take(&mut store_credit, id),
             is_providing: providing.contains_key(&id),
         })
     };

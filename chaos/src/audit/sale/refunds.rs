@@ -1,5 +1,5 @@
-//! Each refund in an order's history goes back once: what the provider has refunded counts first, then its
-//! gift cards get their part, and then the payment.
+//! Each refund in an order's history goes back once: what the provider has refunded counts first, then
+//! store credit, then the order's gift cards get their part, and then the payment.
 
 use std::collections::BTreeMap;
 
@@ -8,21 +8,30 @@ use storefront_types::GIFT_CARD_PREFIX;
 
 use super::{
     history::History,
-    record::{ChangeKind, Line, Record, Supply},
+    record::{CardRefund, ChangeKind, Line, Record, Supply},
 };
 
 pub(super) fn check(record: &Record, history: &History) -> impl Iterator<Item = Violation> + use<> {
     let changes = record.transitions.iter();
     let refunded: i64 = changes.map(|(_, change)| change.refund).sum();
-    let cards: i64 = record.to_gift_cards().sum();
+    let credit: i64 = record.card_refunds().map(CardRefund::credit).sum();
+    let cards: i64 = record.card_refunds().map(|part| part.to_cards).sum();
+    let issued = record.store_credit.iter();
+    let issued = issued.filter(|(_, currency)| *currency == record.quote.currency);
+    let issued: i64 = issued.map(|(amount, _)| amount).sum();
+    let difference =
+        || format!("its history refunds {credit} as store credit, but its gift cards have {issued}");
     let amounts = sum(record, refunded)
         .or_else(|| breakdowns(record))
         .or_else(|| lines(record, history))
-        .or_else(|| to_cards(record, cards))
-        .or_else(|| to_payment(record, refunded - cards))
+        .or_else(|| store_credit(record))
+        .or_else(|| (issued > credit).then(difference))
+        .or_else(|| to_cards(record))
+        .or_else(|| to_payment(record, refunded - cards - credit))
         .or_else(|| for_units(record, history, refunded));
     let amounts = amounts.map(|what| record.violation("wrong_refund", what));
-    amounts.into_iter().chain(pending(record))
+    let missing = (issued < credit).then(|| record.violation("gift_card_not_issued", difference()));
+    amounts.into_iter().chain(missing).chain(pending(record))
 }
 
 fn sum(record: &Record, refunded: i64) -> Option<String> {
@@ -36,12 +45,14 @@ fn sum(record: &Record, refunded: i64) -> Option<String> {
 
 /// The rows and the destinations of each refund add up to it.
 fn breakdowns(record: &Record) -> Option<String> {
-    for ((transition, change), cards) in record.transitions.iter().zip(record.to_gift_cards()) {
+    for ((transition, change), cards) in record.transitions.iter().zip(record.card_refunds()) {
+        let cards = cards.to_cards;
         let Some(refund) = &change.breakdown else {
             continue;
         };
         let rows: i64 = refund.rows.iter().map(|row| row.amount).sum();
-        let sent = refund.offset + refund.to_gift_cards + refund.to_payment + refund.not_charged;
+        let to_cards = refund.to_gift_cards + refund.to_store_credit;
+        let sent = refund.offset + to_cards + refund.to_payment + refund.not_charged;
         if rows != change.refund || sent != change.refund || refund.to_gift_cards != cards {
             return Some(format!(
                 "its change {} refunds {}, of which {cards} are for gift cards, but has {refund:?}",
@@ -108,12 +119,45 @@ fn for_units(record: &Record, history: &History, refunded: i64) -> Option<String
     })
 }
 
-fn to_cards(record: &Record, mut left: i64) -> Option<String> {
+/// Store credit never exceeds the money that the shop holds at the time.
+fn store_credit(record: &Record) -> Option<String> {
+    let mut held = 0;
+    let mut entries = BTreeMap::new();
+    for ((transition, change), cards) in record.transitions.iter().zip(record.card_refunds()) {
+        let version = transition.version;
+        let came = match (change.reverses, change.kind) {
+            (Some(reversed), _) => -entries.get(&reversed).copied().unwrap_or(0),
+            (None, ChangeKind::Paid) => change.amount.unwrap_or(record.quote.to_pay),
+            (None, ChangeKind::Received) => change.amount.unwrap_or(0),
+            (None, ChangeKind::PaidBack) => -change.amount.unwrap_or(0),
+            (None, _) => 0,
+        };
+        entries.insert(version, came);
+        held += came;
+        let credit = cards.credit_of_payment;
+        if credit > held.max(0) {
+            return Some(format!(
+                "its change {version} gives {credit} as store credit, but the shop held {held}"
+            ));
+        }
+        held -= credit;
+    }
+    None
+}
+
+/// The cards get their money back one after the other.
+fn to_cards(record: &Record) -> Option<String> {
     let mut cards: BTreeMap<&str, (i64, i64)> = BTreeMap::new();
-    for card in &record.quote.gift_cards {
-        let due = card.amount.min(left);
-        cards.entry(&card.id).or_default().0 += due;
-        left -= due;
+    let mut given = 0;
+    for refund in record.card_refunds() {
+        let from = given + refund.credit_of_cards;
+        given = from + refund.to_cards;
+        let mut start = 0;
+        for card in &record.quote.gift_cards {
+            let end = start + card.amount;
+            cards.entry(&card.id).or_default().0 += (given.min(end) - from.max(start)).max(0);
+            start = end;
+        }
     }
     for (_, body) in record.effects_of("restock") {
         if let Some(card) = body.sku.strip_prefix(GIFT_CARD_PREFIX) {

@@ -24,6 +24,7 @@ fee = Poplatek za platbu
 reduction = Sleva z ceny
 credited-before = Vráceno dříve
 by-gift-card = Zaplaceno dárkovou kartou
+to-gift-card = Vráceno formou dárkové karty
 remaining = Zbývající částka
 export = Vývoz zboží osvobozený od DPH (článek 146 směrnice 2006/112/ES)
 payment = Platba

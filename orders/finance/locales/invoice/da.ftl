@@ -24,6 +24,7 @@ fee = Betalingsgebyr
 reduction = Prisafslag
 credited-before = Krediteret tidligere
 by-gift-card = Betalt med gavekort
+to-gift-card = Refunderet som gavekort
 remaining = Restbeløb
 export = Udførsel af varer, fritaget for moms (artikel 146 i direktiv 2006/112/EF)
 payment = Betaling

@@ -25,6 +25,7 @@ fee = Gebühr für die Zahlungsart
 reduction = Preisnachlass
 credited-before = Früher erstattet
 by-gift-card = Mit Gutschein bezahlt
+to-gift-card = Als Gutschein erstattet
 remaining = Restbetrag
 export = Steuerfreie Ausfuhrlieferung (Artikel 146 der Richtlinie 2006/112/EG)
 payment = Zahlung

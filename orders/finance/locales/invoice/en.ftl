@@ -24,6 +24,7 @@ fee = Payment fee
 reduction = Price reduction
 credited-before = Credited before
 by-gift-card = Paid by gift card
+to-gift-card = Refunded as store credit
 remaining = Remaining amount
 export = Export of goods, exempt from VAT (Article 146 of Directive 2006/112/EC)
 payment = Payment

@@ -24,6 +24,7 @@ fee = Gastos de pago
 reduction = Reducción del precio
 credited-before = Reembolsado antes
 by-gift-card = Pagado con tarjeta regalo
+to-gift-card = Reembolsado como tarjeta regalo
 remaining = Importe restante
 export = Exportación de bienes exenta de IVA (artículo 146 de la Directiva 2006/112/CE)
 payment = Pago

@@ -24,6 +24,7 @@ fee = Makseviisi tasu
 reduction = Hinnaalandus
 credited-before = Varem tagastatud
 by-gift-card = Makstud kinkekaardiga
+to-gift-card = Tagastatud kinkekaardina
 remaining = Järelejäänud summa
 export = Kauba eksport, käibemaksust vabastatud (direktiivi 2006/112/EÜ artikkel 146)
 payment = Makse

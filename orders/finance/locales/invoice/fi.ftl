@@ -24,6 +24,7 @@ fee = Maksutavan kulu
 reduction = Hinnanalennus
 credited-before = Hyvitetty aiemmin
 by-gift-card = Maksettu lahjakortilla
+to-gift-card = Hyvitetty lahjakorttina
 remaining = Jäljellä oleva summa
 export = Tavaroiden vienti, vapautettu arvonlisäverosta (direktiivin 2006/112/EY 146 artikla)
 payment = Maksu

@@ -24,6 +24,7 @@ fee = Frais de paiement
 reduction = Réduction de prix
 credited-before = Déjà remboursé
 by-gift-card = Payé par carte cadeau
+to-gift-card = Remboursé en carte cadeau
 remaining = Montant restant
 export = Exportation de biens exonérée de TVA (article 146 de la directive 2006/112/CE)
 payment = Paiement

@@ -24,6 +24,7 @@ fee = Naknada za plaćanje
 reduction = Sniženje cijene
 credited-before = Vraćeno ranije
 by-gift-card = Plaćeno darovnom karticom
+to-gift-card = Vraćeno u obliku darovne kartice
 remaining = Preostali iznos
 export = Izvoz robe, oslobođeno PDV-a (članak 146. Direktive 2006/112/EZ)
 payment = Plaćanje

@@ -24,6 +24,7 @@ fee = Fizetési mód díja
 reduction = Árengedmény
 credited-before = Korábban visszatérítve
 by-gift-card = Ajándékkártyával fizetve
+to-gift-card = Ajándékkártyaként visszatérítve
 remaining = Fennmaradó összeg
 export = Adómentes termékexport (a 2006/112/EK irányelv 146. cikke)
 payment = Fizetés

@@ -24,6 +24,7 @@ fee = Spese di pagamento
 reduction = Riduzione del prezzo
 credited-before = Già rimborsato
 by-gift-card = Pagato con carta regalo
+to-gift-card = Rimborsato come carta regalo
 remaining = Importo rimanente
 export = Cessione all’esportazione non imponibile IVA (articolo 146 della direttiva 2006/112/CE)
 payment = Pagamento

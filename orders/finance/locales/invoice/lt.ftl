@@ -24,6 +24,7 @@ fee = Mokėjimo būdo mokestis
 reduction = Kainos sumažinimas
 credited-before = Grąžinta anksčiau
 by-gift-card = Apmokėta dovanų kortele
+to-gift-card = Grąžinta dovanų kortele
 remaining = Likusi suma
 export = Prekių eksportas, neapmokestinamas PVM (Direktyvos 2006/112/EB 146 straipsnis)
 payment = Mokėjimas

@@ -24,6 +24,7 @@ fee = Maksājuma veida maksa
 reduction = Cenas samazinājums
 credited-before = Atmaksāts iepriekš
 by-gift-card = Apmaksāts ar dāvanu karti
+to-gift-card = Atmaksāts kā dāvanu karte
 remaining = Atlikusī summa
 export = Preču eksports, atbrīvots no PVN (Direktīvas 2006/112/EK 146. pants)
 payment = Maksājums

@@ -24,6 +24,7 @@ fee = Betaalkosten
 reduction = Prijsverlaging
 credited-before = Eerder terugbetaald
 by-gift-card = Betaald met cadeaukaart
+to-gift-card = Terugbetaald als cadeaukaart
 remaining = Resterend bedrag
 export = Uitvoer van goederen, vrijgesteld van btw (artikel 146 van Richtlijn 2006/112/EG)
 payment = Betaling

@@ -24,6 +24,7 @@ fee = Opłata za płatność
 reduction = Obniżka ceny
 credited-before = Zwrócono wcześniej
 by-gift-card = Zapłacono kartą podarunkową
+to-gift-card = Zwrócono jako kartę podarunkową
 remaining = Pozostała kwota
 export = Eksport towarów zwolniony z VAT (art. 146 dyrektywy 2006/112/WE)
 payment = Płatność

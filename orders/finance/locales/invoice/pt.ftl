@@ -24,6 +24,7 @@ fee = Taxa de pagamento
 reduction = Redução do preço
 credited-before = Reembolsado antes
 by-gift-card = Pago com cartão-oferta
+to-gift-card = Reembolsado em cartão-oferta
 remaining = Valor restante
 export = Exportação de bens isenta de IVA (artigo 146.º da Diretiva 2006/112/CE)
 payment = Pagamento

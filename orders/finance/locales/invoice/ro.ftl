@@ -24,6 +24,7 @@ fee = Comision de plată
 reduction = Reducere de preț
 credited-before = Rambursat anterior
 by-gift-card = Plătit cu card cadou
+to-gift-card = Rambursat ca un card cadou
 remaining = Sumă rămasă
 export = Export de bunuri scutit de TVA (articolul 146 din Directiva 2006/112/CE)
 payment = Plată

@@ -24,6 +24,7 @@ fee = Poplatok za platbu
 reduction = Zľava z ceny
 credited-before = Vrátené skôr
 by-gift-card = Zaplatené darčekovou kartou
+to-gift-card = Vrátené formou darčekovej karty
 remaining = Zostávajúca suma
 export = Vývoz tovaru oslobodený od DPH (článok 146 smernice 2006/112/ES)
 payment = Platba

@@ -24,6 +24,7 @@ fee = Strošek plačila
 reduction = Znižanje cene
 credited-before = Vrnjeno prej
 by-gift-card = Plačano z darilno kartico
+to-gift-card = Vrnjeno kot darilna kartica
 remaining = Preostali znesek
 export = Izvoz blaga, oproščen DDV (člen 146 Direktive 2006/112/ES)
 payment = Plačilo

@@ -24,6 +24,7 @@ fee = Betalningsavgift
 reduction = Prisavdrag
 credited-before = Krediterat tidigare
 by-gift-card = Betalt med presentkort
+to-gift-card = Återbetalt som presentkort
 remaining = Återstående belopp
 export = Export av varor, undantagen från moms (artikel 146 i direktiv 2006/112/EG)
 payment = Betalning

@@ -1,5 +1,7 @@
 //! A month of documents as a file for spreadsheets: a row for each document and tax rate, and then
-//! the sums for the EU's one-stop shop. Pure.
+//! the sums for the EU's one-stop shop and of store credit. Pure.
+
+use std::collections::BTreeMap;
 
 use csv::WriterBuilder;
 use storefront_types::{Currency, Money};
@@ -29,6 +31,7 @@ const COLUMNS: [&str; 13] = [
 
 const SUM: &str = "Sum for the one-stop shop";
 const CORRECTION: &str = "Correction for the one-stop shop";
+const STORE_CREDIT: &str = "Refunded as store credit";
 const GIFT_CARDS: &str = "gift cards";
 const ARCHIVED: &str = "in the archive of orders";
 
@@ -38,6 +41,8 @@ pub(crate) struct Table {
     dialect: Dialect,
     zone: Zone,
     one_stop: OneStop,
+    /// The part of the credit notes for which no money left.
+    store_credit: BTreeMap<Currency, i64>,
 }
 
 impl Table {
@@ -48,6 +53,7 @@ impl Table {
             dialect: Dialect::of(language),
             zone,
             one_stop: OneStop::new(home),
+            store_credit: BTreeMap::new(),
         }
     }
 
@@ -127,6 +133,9 @@ impl Table {
             let nothing = self.amounts(currency, 1, Taxed::default());
             rows.push(row(String::new(), nothing, currency.as_str()));
         }
+        if let Some(credit) = content.particulars.store_credit {
+            *self.store_credit.entry(currency).or_default() += credit;
+        }
         // Goods that the buyer picks up are no distance sale, and neither is a service to a company.
         if picked_up_in.is_none() && commission.is_none() {
             for taxed in &content.taxes {
@@ -185,7 +194,14 @@ impl Table {
                 .unwrap_or_default();
             row
         };
-        let sums: Vec<Row> = self.one_stop.rows().map(row).collect();
+        let mut sums: Vec<Row> = self.one_stop.rows().map(row).collect();
+        for (currency, credit) in &self.store_credit {
+            let mut row = Row::default();
+            row[1] = STORE_CREDIT.to_owned();
+            row[10] = self.dialect.amount(Money::new(*credit, *currency));
+            row[11] = currency.as_str().to_owned();
+            sums.push(row);
+        }
         if sums.is_empty() {
             return Vec::new();
         }
@@ -306,6 +322,17 @@ mod tests {
             ",Correction for the one-stop shop,,,,,NL,21%,-100.00,-21.00,-121.00,EUR,2026-Q4",
         ];
         assert_eq!(sums.lines().skip(1).collect::<Vec<_>>(), expected);
+    }
+
+    #[test]
+    fn store_credit_is_summed_below_the_documents() {
+        let mut note = document(Kind::CreditNote, 1, "DE", "10115", 190_000);
+        note.content.as_mut().unwrap().particulars.store_credit = Some(5_000);
+        let mut table = Table::new("en", Zone::utc(), "DE");
+        let rows = String::from_utf8(table.rows(&[note])).unwrap();
+        assert!(rows.contains(",-119.00,EUR,"), "{rows}");
+        let sums = String::from_utf8(table.sums()).unwrap();
+        assert!(sums.contains(",Refunded as store credit,,,,,,,,,50.00,EUR,"), "{sums}");
     }
 
     #[test]

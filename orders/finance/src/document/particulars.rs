@@ -25,6 +25,9 @@ pub(crate) struct Particulars {
     /// A credit note names the date of its invoice.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(crate) names_invoice_date: bool,
+    /// The part of a credit note that the buyer got as a gift card, in minor units.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) store_credit: Option<i64>,
 }
 
 impl Particulars {
@@ -58,8 +61,9 @@ impl Particulars {
         }
     }
 
-    pub(super) fn of_credit_note(order: &OrderAggregate) -> Self {
+    pub(super) fn of_credit_note(order: &OrderAggregate, store_credit: i64) -> Self {
         Self {
+            store_credit: (store_credit > 0).then_some(store_credit),
             names_invoice_date: true,
             ..Self::of(order)
         }

@@ -159,10 +159,11 @@ impl Shown {
             rate: row.ppm.map(|ppm| formats.percent(ppm)).unwrap_or_default(),
             net: money(row.net),
         };
-        let payments = [
-            (words.by_gift_card, content.by_gift_card),
-            (words.remaining, content.total - content.by_gift_card),
-        ];
+        let on_card = match particulars.store_credit {
+            Some(credit) => (words.to_gift_card, credit),
+            None => (words.by_gift_card, content.by_gift_card),
+        };
+        let payments = [on_card, (words.remaining, content.total - on_card.1)];
         Self {
             title: match issued.kind {
                 Kind::Invoice => words.invoice,
@@ -192,7 +193,7 @@ impl Shown {
             total: money(content.total),
             payments: payments
                 .into_iter()
-                .filter(|_| content.by_gift_card > 0)
+                .filter(|_| on_card.1 > 0)
                 .map(|(name, amount)| (name, money(amount)))
                 .collect(),
             exemption: is_export.then_some(words.export),

@@ -65,6 +65,7 @@ labels! {
         reduction,
         credited_before,
         by_gift_card,
+        to_gift_card,
         remaining,
         export,
         payment,

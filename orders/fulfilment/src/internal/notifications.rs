@@ -12,6 +12,7 @@ use orders_db::{after_sale, scaled, within};
 use orders_finance::Titles;
 use orders_http::{Answer, database_failed};
 use orders_records::AnnotatedOrder;
+use serde_json::json;
 use storefront_service::{ProblemResponse, StrictJson, events::MissedRequest, invalid, private};
 use storefront_types::OrderId;
 use tokio::time::{Instant, timeout_at};
@@ -108,6 +109,12 @@ impl App {
         if detail.order.parcels.iter().any(is_digital) {
             let goods = self.digital.goods(aggregate).await;
             detail.order.digital = goods.map_err(database_failed)?;
+        }
+        for entry in &mut detail.history {
+            if entry.change["breakdown"]["to_store_credit"].is_i64() {
+                let cards = aggregate.store_credit_of(entry.version, &self.links);
+                entry.change["store_credit"] = json!(cards);
+            }
         }
         self.add_return_addresses(&mut detail.order).await?;
         let language = self.documents.language(aggregate).await;

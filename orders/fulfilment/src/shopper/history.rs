@@ -36,6 +36,7 @@ impl App {
         let plain = |order: Order| OrderWithRefunds {
             order,
             refund_breakdowns: Vec::new(),
+            store_credit: Vec::new(),
         };
         if order.status == OrderStatus::Accepted {
             let withdrawal = self.checkouts.first_withdrawal_right(&order).await;
@@ -48,6 +49,7 @@ impl App {
             Ok(Some(aggregate)) => OrderWithRefunds {
                 order: self.shown(&aggregate, Viewer::Buyer).await,
                 refund_breakdowns: breakdowns(&aggregate),
+                store_credit: aggregate.store_credit(Some(&self.links)),
             },
             _ => plain(order),
         }

@@ -1,6 +1,6 @@
 //! The refunds of an order as the shop decided them, for its shopper.
 
-use orders_api::{HistoryEntry, Order, RefundBreakdown, TrackedOrder};
+use orders_api::{HistoryEntry, Order, RefundBreakdown, StoreCredit, TrackedOrder};
 use orders_records::OrderAggregate;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
@@ -23,6 +23,9 @@ pub(crate) struct OrderWithRefunds {
     /// The oldest first. Refunds that an older version made have none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) refund_breakdowns: Vec<DecidedRefund>,
+    /// The gift cards that refunds have issued, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) store_credit: Vec<StoreCredit>,
 }
 
 /// The order of a guest with the breakdowns of its refunds.
@@ -33,6 +36,9 @@ pub(crate) struct TrackedOrderWithRefunds {
     /// Only with `order`. The oldest first. Refunds that an older version made have none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) refund_breakdowns: Vec<DecidedRefund>,
+    /// The gift cards that refunds have issued, the oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) store_credit: Vec<StoreCredit>,
 }
 
 /// Reads the history, because a return whose whole price the shop retains has no credit.

@@ -77,12 +77,15 @@ pub(crate) async fn track(
     let mut seen = TrackedOrderWithRefunds {
         tracked: without_details(&order),
         refund_breakdowns: Vec::new(),
+        store_credit: Vec::new(),
     };
     if let Some(guess) = &query.postal_code {
         app.check_postcode(&aggregate, client(&headers).as_deref(), guess)
             .await?;
         seen.tracked.order = Some(order);
         seen.refund_breakdowns = breakdowns(&aggregate);
+        // Staff and carriers may have had the link before the refund, so it opens no code.
+        seen.store_credit = aggregate.store_credit(None);
     }
     Ok(private(http::StatusCode::OK, &seen))
 }

@@ -215,7 +215,7 @@ pub(crate) async fn change(
     if (&after.contact, &after.delivery_address) != (&before.contact, &before.delivery_address) {
         staff.require(Permission::Sell)?;
         if after.contact != before.contact {
-            check_may_set_contact(found.priced.has_digital_goods())?;
+            check_may_set_contact(found.priced.has_digital_goods() || found.has_store_credit())?;
         }
         let (contact, address) = if after.delivery_address == before.delivery_address {
             // An address of an earlier release may have a region that is a question today.

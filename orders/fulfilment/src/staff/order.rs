@@ -284,11 +284,12 @@ pub(crate) async fn take_back(
     if !staff.has(Permission::Refunds) && !expects(&app.detail(&id).await?.order, &body.lines) {
         return Err(missing_permission(Permission::Refunds));
     }
+    let command = commands::take_back(body.lines, &body.already_refunded)?.on_terms(terms);
     app.done(&transition_request(
         &id,
         &headers,
         body.reason.as_deref(),
-        commands::take_back(body.lines, &body.already_refunded)?.on_terms(terms),
+        commands::credited(command, body.as_store_credit)?,
     )?)
     .await
 }

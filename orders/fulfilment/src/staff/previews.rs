@@ -68,7 +68,8 @@ impl App {
         self.check_return_locations(&request).await?;
         let mut shown = preview(&self.current(request.order).await?, &request.command)?;
         // A refund in the provider's dashboard would count first.
-        if shown.breakdown.to_payment + shown.breakdown.to_gift_cards > 0 {
+        let refund = &shown.breakdown;
+        if refund.to_payment + refund.to_gift_cards + refund.to_store_credit > 0 {
             self.settlement.try_read_refunds(request.order).await;
             shown = preview(&self.current(request.order).await?, &request.command)?;
         }
@@ -105,6 +106,7 @@ pub(crate) async fn preview_return(
 ) -> Answer {
     let terms = commands::terms(body.refund_shipping, body.deduction)?;
     let command = commands::take_back(body.lines, &body.already_refunded)?.on_terms(terms);
+    let command = commands::credited(command, body.as_store_credit)?;
     app.show_preview((staff, id, headers), body.reason.as_deref(), command)
         .await
 }

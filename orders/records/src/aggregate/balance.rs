@@ -138,7 +138,8 @@ impl OrderAggregate {
         let sent: i64 = amounts.filter(|amount| *amount < 0).sum();
         let cards = quote.total - quote.to_pay;
         let paid = cards + provider.captured + received;
-        let refunded = self.state.account.to_cards + provider.refunded - sent;
+        let on_cards = self.state.account.to_cards + self.state.account.credited_payment;
+        let refunded = on_cards + provider.refunded - sent;
         let owed = self.state.balance();
         let is_open = |effect: &&EffectRow| {
             let is_owed = effect.result == Some(RefundState::ByHand) && owed < 0;
@@ -183,6 +184,7 @@ impl OrderAggregate {
             }
             owed -= refund.amount.amount();
         }
+        refunds.extend(self.credit_refunds());
         refunds
     }
 

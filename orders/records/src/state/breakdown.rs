@@ -195,14 +195,17 @@ impl OrderState {
         };
         let rows: Vec<RefundRow> = self.charges.iter().enumerate().filter_map(row).collect();
         let total: i64 = amounts.iter().sum();
-        // Money that has gone back counts first. Gift cards come before the payment, so that shoppers
-        // cannot turn a card into cash.
-        let offset = self.unrecorded_refunds().min(total);
-        let cards = self.account.on_cards().min(total - offset);
-        let breakdown = (!rows.is_empty()).then(|| self.routed(rows, total, offset, cards));
+        let breakdown = (!rows.is_empty()).then(|| self.routed_with_credit(rows, 0));
         change.set_refund(total);
         change.set_breakdown(breakdown);
         change
+    }
+
+    /// The money that the shop holds and may not keep after a refund, of which gift cards get `cards`.
+    pub(super) fn freed(&self, total: i64, cards: i64) -> i64 {
+        let mut after = self.account.clone();
+        after.to_cards += cards;
+        after.excess(self.refunded + total) - self.account.excess(self.refunded)
     }
 
     /// The rest of `total` goes back as far as the shopper has paid it.
@@ -216,10 +219,7 @@ impl OrderState {
         let rest = total - offset - cards;
         let is_manual = self.bill.is_some() || (!self.is_paid && self.account.received() > 0);
         let to_payment = if is_manual {
-            let mut after = self.account.clone();
-            after.to_cards += cards;
-            let owed = after.excess(self.refunded + total) - self.account.excess(self.refunded);
-            owed.min(rest)
+            self.freed(total, cards).min(rest)
         } else {
             i64::from(self.is_paid) * rest
         };

@@ -237,7 +237,7 @@ impl OrderState {
                 sub_order.refunded += row.amount;
             }
         }
-        self.account.to_cards += breakdown.to_gift_cards;
+        self.account.count_cards(&breakdown);
         self.last_refund = breakdown;
     }
 }

@@ -9,7 +9,7 @@ use time::OffsetDateTime;
 use super::{LineState, OrderState, Parcel, ReturnRequest};
 use crate::{
     bill::Bill,
-    command::{Change, Command, Refund, Refused},
+    command::{Change, Command, NoCredit, Refund, Refused},
 };
 
 /// The money of what one seller, or the shop itself, delivers. The amounts are in minor units with
@@ -175,6 +175,7 @@ impl OrderState {
                     lines: sub_order.to_pack(lines)?,
                 });
             }
+            Command::AsCredit { .. } => return Err(Refused::NoCredit(NoCredit::SellersGoods)),
             Command::Cancel
             | Command::CancelUnits { .. }
             | Command::Return { .. }

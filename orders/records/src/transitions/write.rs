@@ -12,7 +12,7 @@ use super::{Statement, TransitionRequest};
 use crate::{
     aggregate::{OrderAggregate, TransitionRow},
     by_key::ID_PARAMETER,
-    command::Change,
+    command::{Change, Replacement},
     effect::{Effect, EffectBody, effects, with_stock_details},
     publish::{changed_fields, event_of},
 };
@@ -28,6 +28,8 @@ struct StoredChange<'a> {
     /// Without their values.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     changed: Vec<ChangedField>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    replacement: Option<&'a Replacement>,
 }
 
 pub(super) struct Write<'a> {
@@ -79,6 +81,7 @@ impl<'a> Write<'a> {
             change,
             restock,
             changed: changed_fields(order, &request.command),
+            replacement: request.command.replacement(),
         });
         Ok(Self {
             request,

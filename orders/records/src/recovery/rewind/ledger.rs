@@ -8,7 +8,10 @@ use storefront_service::background_context;
 use storefront_types::Sku;
 use time::OffsetDateTime;
 
-use crate::gift_cards::{self, withheld};
+use crate::{
+    gift_cards::{self, withheld},
+    store_credit,
+};
 
 /// Only the ids of restocks and deliveries have a time. See [`crate::recovery::lost_restocks`].
 const KEEP_RECEIPTS: &str = "
@@ -72,10 +75,10 @@ pub(super) async fn follow(
 }
 
 async fn restore_card(sql: &Connections, card: &str, receipt: &Movement) -> anyhow::Result<()> {
-    let Some(currency) = gift_cards::currency_in(receipt.id, card) else {
-        return Ok(());
-    };
     let amount: i64 = receipt.changes.iter().map(|change| change.on_hand).sum();
+    let Some(currency) = gift_cards::currency_in(receipt.id, card) else {
+        return store_credit::restore(sql, card, (receipt.id, receipt.at), amount).await;
+    };
     let insert = sqlx::query(
         "insert into gift_card (id, currency, amount, created_at, command, is_active) values ($1, $2, $3, $4, $5, true)
          on conflict do nothing",

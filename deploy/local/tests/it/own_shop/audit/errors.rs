@@ -49,6 +49,12 @@ pub(super) const IN_ORDERS: &[(Sale, &str, &str)] = &[
     // The inventory has no receipt for this id.
     (Cancelled, "restock_forgotten", "update order_effect set id = gen_random_uuid() where order_id = $1 and kind = 'restock'"),
     (PartlyByGiftCard, "wrong_refund", "delete from order_effect where order_id = $1 and kind = 'restock'"),
+    (Credited, "gift_card_not_issued", "update gift_card set credit_order = null where credit_order = $1"),
+    (Credited, "wrong_refund", "insert into gift_card (id, currency, amount, credit_order, credit_number)
+        values (md5(random()::text), 'EUR', 2000, $1, 1)"),
+    // The payment gets what the shopper has as store credit.
+    (Credited, "wrong_refund", r#"insert into order_effect (id, order_id, version, kind, body)
+        values (gen_random_uuid(), $1, 3, 'refund', '{"kind": "refund", "amount": {"amount": 500, "currency": "EUR"}, "is_whole": false, "is_paid": true}')"#),
     (Paid, "invoice_missing", "delete from document where order_id = $1"),
     (Paid, "document_pending", "insert into document_due (order_id, kind, version, taxed_at, try_after)
         values ($1, 'credit_note', 9, now(), now() + interval '1 hour')"),

@@ -34,6 +34,8 @@ pub(super) enum Sale {
     Underpaid,
     /// A gift card of 15.00 and a card paid. The refund of one lamp went to both.
     PartlyByGiftCard,
+    /// The same, but the refund became store credit.
+    Credited,
     /// A gift card paid a lamp and a seller's jar, and the jar was cancelled at once.
     WhollyByGiftCard,
     /// With a coupon of three uses that belongs to this order.
@@ -234,6 +236,11 @@ impl<'a> Shop<'a> {
                 command("cancel", json!({})).await;
             }
             Sale::PartlyByGiftCard => command("refund", one("LAMP")).await,
+            Sale::Credited => {
+                let mut refund = one("LAMP");
+                refund["as_store_credit"] = true.into();
+                command("refund", refund).await;
+            }
             Sale::WhollyByGiftCard => command("cancel", one(JAR)).await,
             Sale::ReturnedKey => {
                 let back = json!({"lines": [{"sku": "EDITOR", "quantity": 1, "restock": true}]});
@@ -263,7 +270,7 @@ impl<'a> Shop<'a> {
             Sale::WithCoupon | Sale::CancelledWithCoupon => {
                 (&lamps, Some(self.coupon().await), Some(CARD))
             }
-            Sale::PartlyByGiftCard => {
+            Sale::PartlyByGiftCard | Sale::Credited => {
                 let code = member(&self.gift_card(1_500).await, "code");
                 (&lamps, Some(code), Some(CARD))
             }
