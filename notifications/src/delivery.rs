@@ -278,6 +278,9 @@ impl Delivery {
             detail.order.digital.clear();
         }
         let mut order = OrderSummary::new(&detail, &facts, time_zone.as_deref(), &return_address);
+        if viewer.may_see_secrets() && !is_push {
+            order = order.with_store_credit(&detail, &facts);
+        }
         if consumer_rules == ConsumerRules::Eu {
             order = order.with_digital_content(&detail.order, &digital_content);
         }

@@ -11,7 +11,7 @@ use minijinja::{Environment, Error, Value, value::Serde};
 use notifications_api::{NoticeDetails, NoticeKind};
 use orders_api::{
     BankAccountNotice, Contact, ContractText, Order, OrderDetail, OrderStatus, Parcel,
-    PartForSeller, PaymentLinkNotice, RefundBreakdown, Withdrawal,
+    PartForSeller, PaymentLinkNotice, RefundBreakdown, StoreCredit, Withdrawal,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -125,6 +125,10 @@ pub(crate) struct OrderSummary {
     zone: Option<Zone>,
     advice: Advice,
     digital: Vec<DigitalItem>,
+    /// The codes of the gift cards that the refund has issued.
+    credit_codes: Vec<String>,
+    /// They pay for the replacement of an exchange.
+    is_exchange: bool,
 }
 
 /// A download, a licence key or a gift card.
@@ -169,6 +173,7 @@ fn destinations(
         (Some(refund), _) => vec![
             ("refund-offset", refund.offset),
             ("refund-to-gift-card", refund.to_gift_cards),
+            ("store-credit", refund.to_store_credit),
             ("refund", refund.to_payment),
             ("not-charged", refund.not_charged),
         ],
@@ -266,7 +271,21 @@ impl OrderSummary {
             zone: time_zone.and_then(|name| name.parse().ok()),
             advice: Advice::of(detail, return_address).with_goods(order, &named),
             digital: parcel.map_or_else(Vec::new, |parcel| digital_items(order, parcel)),
+            credit_codes: Vec::new(),
+            is_exchange: false,
         }
+    }
+
+    /// Adds the codes of the refund's store credit, which only the order's contact may get.
+    pub(crate) fn with_store_credit(mut self, detail: &OrderDetail, facts: &Facts) -> Self {
+        let mut history = detail.history.iter();
+        if let Some(entry) = history.find(|entry| Some(entry.version) == facts.version) {
+            let cards = Vec::<StoreCredit>::deserialize(&entry.change["store_credit"]);
+            let cards = cards.unwrap_or_default().into_iter();
+            self.credit_codes = cards.filter_map(|card| card.code).collect();
+            self.is_exchange = entry.change.get("replacement").is_some();
+        }
+        self
     }
 
     /// Names the goods whose right of withdrawal ends early.
@@ -342,6 +361,13 @@ impl Letter {
         if !order.digital.is_empty() {
             lead.push(texts.get("digital-goods", &[]));
         }
+        if !order.credit_codes.is_empty() {
+            let key = match order.is_exchange {
+                true => "store-credit-exchange",
+                false => "store-credit-use",
+            };
+            lead.push(texts.get(key, &[]));
+        }
         if kind == Kind::Placed || !order.digital.is_empty() {
             lead.extend(order.advice.consent(texts));
         }
@@ -391,16 +417,24 @@ impl Letter {
         }
         let refund = order.refund.into_iter();
         facts.extend(refund.map(|(key, amount)| fact(key, texts.money(amount))));
+        let codes = order.credit_codes.into_iter();
+        let codes: Vec<Fact> = codes.map(|code| fact("store-credit-code", code)).collect();
         let sms = [
             ("shop", shop),
             ("subject", &subject),
             ("link", order.link.as_deref().unwrap_or_default()),
         ];
+        let mut sms = texts.get("order-sms", &sms);
+        // The link does not show them.
+        for code in &codes {
+            sms = format!("{sms} {}: {}", code.name, code.value);
+        }
+        facts.extend(codes);
         Self {
             language: texts.language,
             shop: shop.to_owned(),
             look: Look::default(),
-            sms: texts.get("order-sms", &sms),
+            sms,
             subject,
             lead: lead.join("\n\n"),
             code: None,

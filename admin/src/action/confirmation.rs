@@ -122,6 +122,10 @@ impl Confirmation {
                 t!("breakdown-to_gift_cards"),
                 sum(all, |one| one.to_gift_cards),
             ),
+            (
+                t!("breakdown-to_store_credit"),
+                sum(all, |one| one.to_store_credit),
+            ),
             (t!("breakdown-to_payment"), sum(all, |one| one.to_payment)),
             (t!("breakdown-not_charged"), sum(all, |one| one.not_charged)),
         ];

@@ -57,6 +57,20 @@ async fn a_refund_says_where_its_money_goes() {
             "{text}"
         );
     }
+
+    let order = running.order(email("joe@example.org"));
+    running.change(&order, |order| {
+        refund(order, [0; 4]);
+        let change = &mut order["history"][0]["change"];
+        change["breakdown"]["to_store_credit"] = json!(3_998);
+        change["store_credit"] =
+            json!([{"id": "card", "amount": dollars(3_998), "code": "20010-ABCDE-FGHJK-MNPQR"}]);
+    });
+    let data = json!({"order_id": order, "lines": [], "refund": dollars(3_998)});
+    running.publish_data("order-refunded", &order, 2, data).await;
+    let text = running.first("joe@example.org").await.text;
+    let facts = "Store credit: $39.98\nGift card code: 20010-ABCDE-FGHJK-MNPQR\n";
+    assert!(text.replace("\r\n", "\n").contains(facts), "{text}");
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -39,6 +39,7 @@ mod quote;
 mod quote_preview;
 pub mod redacted;
 mod refund;
+mod return_window;
 mod seller_fulfilment;
 mod shipping_offer;
 mod store_credit;
@@ -115,6 +116,7 @@ pub use refund::{
     RefundBreakdown, RefundItem, RefundPreview, RefundPreviews, RefundRow, RefundWithTerms,
     RefusedOrder, ReturnWithTerms,
 };
+pub use return_window::{DeliveryWithReturns, ReturnWindow};
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
 pub use store_credit::StoreCredit;

@@ -48,6 +48,8 @@ storefront_types::declare_messages! {
         "an amount is all that goes back; leave this out, or name items without an amount";
     shipping_is_owed() =
         "the shopper withdrew from the contract, so the shipping goes back with the last item";
+    return_window_closed() = "the time to request a return of this order is over; contact the shop";
+    return_days_out_of_range(max) = "use 0 to {max} days, or leave it empty for no limit";
     no_credit_after_withdrawal() =
         "the shopper withdrew from the contract, so the money must go back to the payment method; refund it without store credit";
     no_credit_for_sellers() =

@@ -18,6 +18,7 @@ mod routes;
 mod shopper;
 mod staff;
 mod staff_view;
+mod store_credit;
 mod sub_orders;
 mod transition;
 mod view;

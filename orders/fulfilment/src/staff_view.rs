@@ -1,7 +1,7 @@
 //! An order in the admin API: the released types, with the fields that integrations need beside theirs.
 
 use axum::response::Response;
-use orders_api::{Order, OrderDetail, OrderSummary, RatesSource, StoreCredit};
+use orders_api::{Order, OrderDetail, OrderSummary, RatesSource};
 use orders_http::{Answer, calling_seller, database_failed};
 use orders_pricing::Quote;
 use orders_records::OrderAggregate;
@@ -15,7 +15,7 @@ use utoipa::{
     openapi::{OpenApi, RefOr, Schema},
 };
 
-use crate::{app::App, drafts::linked::LinkedOrders, redaction::for_staff};
+use crate::{app::App, drafts::linked::LinkedOrders, redaction::for_staff, store_credit::IssuedCredit};
 
 #[derive(Serialize, ToSchema)]
 struct LineAmounts {
@@ -45,14 +45,6 @@ struct LastWrite {
 struct OrderRates {
     #[schema(inline)]
     rates_source: RatesSource,
-}
-
-#[derive(Serialize, ToSchema)]
-pub(crate) struct IssuedCredit {
-    /// The gift cards that refunds have issued, the oldest first. Sellers get none.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    #[schema(inline)]
-    pub(crate) store_credit: Vec<StoreCredit>,
 }
 
 /// One row of `GET /admin/v1/orders`.
@@ -117,14 +109,16 @@ pub(crate) fn respond(order: &OrderAggregate, detail: &OrderDetail) -> Response 
     with_etag(for_staff(&document(order, detail)), detail.version.into())
 }
 
-/// Like [`respond`], with the orders that belong to this one.
+/// Like [`respond`], with the orders and the gift cards that belong to this one.
 pub(crate) fn respond_with_links(
     order: &OrderAggregate,
     detail: &OrderDetail,
     linked: &LinkedOrders,
+    credit: &IssuedCredit,
 ) -> Response {
     let mut document = document(order, detail);
     extend(&mut document, linked);
+    extend(&mut document, credit);
     with_etag(for_staff(&document), detail.version.into())
 }
 

@@ -1,7 +1,7 @@
 //! Completes an order for display: right of withdrawal, return addresses, digital goods.
 
 use orders_api::{
-    ConsumerRules, Order, OrderDetail, ReturnRequest, ReturnState, WithdrawalRight, messages,
+    ConsumerRules, Order, OrderDetail, ReturnRequest, ReturnState, ReturnWindow, WithdrawalRight, messages,
 };
 use orders_http::{Answer, calling_seller, database_failed, no_such_order, unavailable};
 use orders_records::{AnnotatedOrder, OrderAggregate, units_of};
@@ -39,6 +39,18 @@ impl App {
             .iter_mut()
             .for_each(|withdrawal| withdrawal.contact = None);
         order
+    }
+
+    /// `None`: the shopper can request a return at any time.
+    pub(crate) async fn return_window(&self, order: &OrderAggregate) -> Option<ReturnWindow> {
+        let settings = self.checkouts.quotes.settings.get().await?;
+        let currency = order.priced.quote.currency;
+        let country = order.address.country.parse().ok()?;
+        let days = settings.return_days(currency, country, Some(order.placed_at))?;
+        let rules = settings.consumer_rules(currency, Some(country));
+        let zone = self.business.zone().to_string();
+        let now = OffsetDateTime::now_utc();
+        Some(order.state.return_window((days, rules), &zone, now))
     }
 
     /// What the shopper can withdraw from now.
@@ -111,10 +123,12 @@ impl App {
         let detail = self.detail_of(&order).await;
         let Some(seller) = calling_seller() else {
             let linked = self.linked_orders(&order.aggregate).await?;
+            let credit = self.issued_credit(&order.aggregate).await?;
             return Ok(staff_view::respond_with_links(
                 &order.aggregate,
                 &detail,
                 &linked,
+                &credit,
             ));
         };
         let mut sub_order = order

@@ -59,7 +59,7 @@ pub use quote::{
 pub use rates::Rates;
 pub use refund::refund;
 pub use setting::{MarketSettings, Setting, TaxZone};
-pub use settings::Settings;
+pub use settings::{ReturnDays, Settings};
 pub use sub_orders::sellers_without_delivery;
 pub use tax_basis::{Jurisdiction, TaxBasis, TaxCertificate};
 

@@ -5,6 +5,7 @@ mod delivery;
 mod discounts;
 mod locations;
 mod markets;
+mod returns;
 mod taxes;
 #[cfg(test)]
 mod tests;
@@ -16,6 +17,7 @@ use storefront_types::{Country, Currency, SellerId, Sku};
 use texts::code::{self, fold};
 use time::OffsetDateTime;
 
+pub use self::returns::ReturnDays;
 use crate::{
     PricingError,
     cart::{Cart, Customer, DeliveryPlace, Line, Market, Method, Place},
@@ -50,6 +52,7 @@ pub struct Settings {
     by_seller: BTreeMap<SellerId, SellerSettings>,
     terms: BTreeMap<Option<SellerId>, SellerTerms>,
     requires_payment_method: bool,
+    return_days: ReturnDays,
 }
 
 impl Default for Settings {
@@ -126,6 +129,7 @@ impl FromIterator<Setting> for Settings {
             by_seller,
             terms,
             requires_payment_method: false,
+            return_days: ReturnDays::new(),
         }
     }
 }

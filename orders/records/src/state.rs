@@ -19,6 +19,7 @@ mod payment;
 mod pick_up;
 mod refunds;
 mod released_refunds;
+mod return_window;
 mod store_credit;
 mod sub_orders;
 #[cfg(test)]

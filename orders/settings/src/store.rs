@@ -3,6 +3,7 @@
 
 mod current;
 mod names;
+pub(crate) mod return_days;
 
 use orders_api::{OrderLimit, messages};
 use orders_db::{Connections, DatabaseError, within};
@@ -116,11 +117,15 @@ impl SettingStore {
             rows.fetch_all(&self.sql).await
         });
         let mut rows = rows.await?;
-        self.add_names(kind, &mut rows).await?;
+        self.add_fields(kind, &mut rows).await?;
         Ok(Page::first(rows, limit, |last| last.id.clone()))
     }
 
-    async fn add_names(&self, kind: Kind, found: &mut [Stored]) -> Result<(), DatabaseError> {
+    /// Adds the fields that `setting` lacks.
+    async fn add_fields(&self, kind: Kind, found: &mut [Stored]) -> Result<(), DatabaseError> {
+        if kind == Kind::Market {
+            return return_days::add(&self.sql, found).await;
+        }
         let Some(named) = kind.named().filter(|_| !found.is_empty()) else {
             return Ok(());
         };
@@ -140,7 +145,7 @@ impl SettingStore {
             row.fetch_optional(&self.sql).await
         });
         let mut found = found.await?;
-        self.add_names(kind, found.as_mut_slice()).await?;
+        self.add_fields(kind, found.as_mut_slice()).await?;
         Ok(found)
     }
 
@@ -156,7 +161,8 @@ impl SettingStore {
         if self.has_code(id, value).await? {
             return Ok(Changed::Taken("code"));
         }
-        let (stored, name) = names::split(value);
+        let (mut stored, name) = names::split(value);
+        let days = return_days::take(&mut stored).and_then(|days| days.as_i64());
         let created = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
@@ -169,6 +175,9 @@ impl SettingStore {
             let version = version.fetch_one(&mut *transaction).await?;
             if let Some(named) = kind.named().filter(|_| name.is_some()) {
                 names::write(&mut transaction, named, id, name).await?;
+            }
+            if days.is_some() {
+                return_days::write(&mut transaction, id, days).await?;
             }
             audit::record_change(
                 &mut transaction,
@@ -202,7 +211,8 @@ impl SettingStore {
         if old.get("code") != value.get("code") && self.has_code(id, value).await? {
             return Ok(Changed::Taken("code"));
         }
-        let (stored, name) = names::split(value);
+        let (mut stored, name) = names::split(value);
+        let days = return_days::take(&mut stored).and_then(|days| days.as_i64());
         let replaced = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
@@ -219,6 +229,9 @@ impl SettingStore {
             };
             if let Some(named) = kind.named().filter(|_| name != old["name"].as_str()) {
                 names::write(&mut transaction, named, id, name).await?;
+            }
+            if days != old[return_days::FIELD].as_i64() {
+                return_days::write(&mut transaction, id, days).await?;
             }
             audit::record_change(
                 &mut transaction,

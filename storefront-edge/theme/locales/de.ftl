@@ -592,6 +592,9 @@ credit-fee = Zahlungsgebühr
 credit-total = Gutschrift
 credit-tax = Enthaltene Steuer
 credit-retained = Nicht erstattet
+store-credit = Guthaben
+store-credit-use = Geben Sie den Code an der Kasse ein, um mit dem restlichen Guthaben zu bezahlen.
+store-credit-sent = Der Code steht in unserer Nachricht zur Erstattung.
 cancel-order = Diese Bestellung stornieren
 cancel-rest = Alles stornieren, was noch nicht unterwegs ist
 cancel-why = Das lässt sich nicht rückgängig machen. Was Sie für diese Artikel bezahlt haben, senden wir zurück.
@@ -631,6 +634,13 @@ return-to = Senden Sie das Paket an diese Adresse, und legen Sie die Nummer Ihre
 return-declined = Rücksendung { $number }: Wir konnten sie nicht annehmen.
 return-received = Rücksendung { $number }: Die Produkte sind angekommen.
 return-refused = Diese Rücksendung geht nicht. Bitte wählen Sie mindestens ein Produkt, das Sie schon haben.
+returns-days = Rückgabe innerhalb von { $days ->
+    [one] { $days } Tag
+   *[other] { $days } Tagen
+  } nach der Zustellung
+returns-none = Keine Rückgabe. Wenn mit einem Produkt etwas nicht stimmt, schreiben Sie uns.
+returns-until = Sie können eine Rücksendung bis zum { $date } anmelden.
+returns-ended = Die Frist für Rücksendungen endete am { $date }. Wenn mit einem Produkt etwas nicht stimmt, schreiben Sie uns.
 
 # Ware, die der Shop nicht zählt, auf der Produktseite
 supply-on_order = Wird nach Ihrer Bestellung für Sie gemacht

@@ -604,6 +604,9 @@ credit-fee = Payment fee
 credit-total = Credit
 credit-tax = Included tax
 credit-retained = Not refunded
+store-credit = Store credit
+store-credit-use = Enter the code at the checkout to pay with what is left of it.
+store-credit-sent = Our message about the refund has the code.
 cancel-order = Cancel order
 cancel-rest = Cancel unshipped items
 cancel-why = You cannot undo this. We will refund what you paid for these items.
@@ -643,6 +646,13 @@ return-to = Send the package to this address, and put your order number in it:
 return-declined = Return { $number }: we could not accept it.
 return-received = Return { $number }: the products have arrived.
 return-refused = This return is not possible. Please choose at least one product that you have received.
+returns-days = Returns within { $days ->
+    [one] { $days } day
+   *[other] { $days } days
+  } of delivery
+returns-none = Final sale. If something is wrong with an item, contact us.
+returns-until = You can request a return until { $date }.
+returns-ended = The return period ended on { $date }. If something is wrong with an item, contact us.
 
 # Goods that the shop does not count, on the product page
 supply-on_order = Made to order

@@ -37,6 +37,7 @@ impl App {
             order,
             refund_breakdowns: Vec::new(),
             store_credit: Vec::new(),
+            return_window: None,
         };
         if order.status == OrderStatus::Accepted {
             let withdrawal = self.checkouts.first_withdrawal_right(&order).await;
@@ -50,6 +51,7 @@ impl App {
                 order: self.shown(&aggregate, Viewer::Buyer).await,
                 refund_breakdowns: breakdowns(&aggregate),
                 store_credit: aggregate.store_credit(Some(&self.links)),
+                return_window: self.return_window(&aggregate).await,
             },
             _ => plain(order),
         }

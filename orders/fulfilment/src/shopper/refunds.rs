@@ -1,6 +1,6 @@
 //! The refunds of an order as the shop decided them, for its shopper.
 
-use orders_api::{HistoryEntry, Order, RefundBreakdown, StoreCredit, TrackedOrder};
+use orders_api::{HistoryEntry, Order, RefundBreakdown, ReturnWindow, StoreCredit, TrackedOrder};
 use orders_records::OrderAggregate;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
@@ -26,6 +26,9 @@ pub(crate) struct OrderWithRefunds {
     /// The gift cards that refunds have issued, the oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) store_credit: Vec<StoreCredit>,
+    /// Absent if the shopper can request a return at any time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) return_window: Option<ReturnWindow>,
 }
 
 /// The order of a guest with the breakdowns of its refunds.
@@ -39,6 +42,9 @@ pub(crate) struct TrackedOrderWithRefunds {
     /// The gift cards that refunds have issued, the oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) store_credit: Vec<StoreCredit>,
+    /// Absent if the shopper can request a return at any time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) return_window: Option<ReturnWindow>,
 }
 
 /// Reads the history, because a return whose whole price the shop retains has no credit.

@@ -84,8 +84,8 @@ pub(crate) async fn cancel(
     ))
 }
 
-/// Requests the return of shipped units. With an `Idempotency-Key`, a repetition requests nothing
-/// twice.
+/// Requests the return of shipped units, within the order's `return_window`. With an
+/// `Idempotency-Key`, a repetition requests nothing twice.
 #[utoipa::path(post, tag = "cancel_route", path = orders_api::paths::RETURNS, request_body = ReturnRequestBody,
     params(("id" = storefront_types::OrderId, Path), LinkQuery, ("Idempotency-Key" = Option<String>, Header)),
     responses((status = 200, body = Order), (status = 400, body = Problem), (status = 401, body = Problem), (status = 403, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 429, body = Problem), (status = 503, body = Problem)))]
@@ -98,6 +98,11 @@ pub(crate) async fn request_return(
     StrictJson(body): StrictJson<ReturnRequestBody>,
 ) -> Result<Response, ProblemResponse> {
     let order = app.authorized(&context, &headers, &id, &link).await?;
+    let window = app.return_window(&order).await;
+    if window.is_some_and(|window| !window.is_open) {
+        let problem = Problem::new(ProblemType::OrderConflict);
+        return Err(problem.detail(messages::return_window_closed()).into());
+    }
     let key = idempotency_key(&headers)?.map(|key| format!("shopper {}", key.as_str()));
     let request = transition_request(
         &order,

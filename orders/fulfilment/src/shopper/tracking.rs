@@ -78,6 +78,7 @@ pub(crate) async fn track(
         tracked: without_details(&order),
         refund_breakdowns: Vec::new(),
         store_credit: Vec::new(),
+        return_window: None,
     };
     if let Some(guess) = &query.postal_code {
         app.check_postcode(&aggregate, client(&headers).as_deref(), guess)
@@ -86,6 +87,7 @@ pub(crate) async fn track(
         seen.refund_breakdowns = breakdowns(&aggregate);
         // Staff and carriers may have had the link before the refund, so it opens no code.
         seen.store_credit = aggregate.store_credit(None);
+        seen.return_window = app.return_window(&aggregate).await;
     }
     Ok(private(http::StatusCode::OK, &seen))
 }

@@ -27,7 +27,7 @@ use uuid::Uuid;
 
 use crate::{
     app::App,
-    store::{Changed, Kind, SettingStore, Stored},
+    store::{Changed, Kind, SettingStore, Stored, return_days},
 };
 
 type Answer = axum::response::Result<Response>;
@@ -198,8 +198,10 @@ async fn with_warnings(catalog: &CatalogClient, kind: Kind, mut value: Value) ->
         let names = unknown_names::of_discount(&value);
         unknown_names::warn(catalog, &names, &mut value).await;
     }
+    let mut market = value.clone();
+    return_days::take(&mut market);
     if kind == Kind::Market
-        && MarketSettings::deserialize(&value).is_ok_and(|market| market.surcharges_transfers())
+        && MarketSettings::deserialize(&market).is_ok_and(|market| market.surcharges_transfers())
     {
         let warning = messages::transfer_fee_forbidden();
         value["warnings"] = json!([warning.to_string()]);
@@ -250,7 +252,11 @@ async fn read_seen(
 
 /// Returns the id of a valid object, and the object with its defaults. The problem names every
 /// wrong field.
-fn parse(app: &App, kind: Kind, document: Value) -> Result<(String, Value), ProblemResponse> {
+fn parse(app: &App, kind: Kind, mut document: Value) -> Result<(String, Value), ProblemResponse> {
+    let days = match kind {
+        Kind::Market => return_days::take(&mut document),
+        Kind::Tax | Kind::Shipping | Kind::Discount => None,
+    };
     let (setting, mut wrong) = match kind {
         Kind::Market => parse_as(document, Setting::Market),
         Kind::Tax => parse_as(document, Setting::Tax),
@@ -272,13 +278,22 @@ fn parse(app: &App, kind: Kind, document: Value) -> Result<(String, Value), Prob
             messages::currency_not_chargeable(currency),
         ));
     }
+    let most = return_days::MAX_DAYS;
+    let is_days = |days: &Value| days.as_u64().is_some_and(|days| days <= u64::from(most));
+    if !days.iter().all(is_days) {
+        let reason = messages::return_days_out_of_range(most);
+        wrong.push(FieldError::new(return_days::FIELD, reason));
+    }
     if !wrong.is_empty() {
         return Err(Problem::invalid_fields(wrong).into());
     }
     let value = serde_json::to_value(setting)
         .ok()
         .and_then(|mut setting| Some(setting.get_mut("value")?.take()));
-    let value = value.ok_or(ProblemType::Internal)?;
+    let mut value = value.ok_or(ProblemType::Internal)?;
+    if let Some(days) = days {
+        value[return_days::FIELD] = days;
+    }
     Ok((value["id"].as_str().unwrap_or_default().to_owned(), value))
 }
 

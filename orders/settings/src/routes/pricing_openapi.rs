@@ -10,7 +10,10 @@ use utoipa::OpenApi;
 use utoipa_axum::router::OpenApiRouter;
 
 use super::pricing::{path, router};
-use crate::{app::App, store::Kind};
+use crate::{
+    app::App,
+    store::{Kind, return_days},
+};
 
 /// A status with its description and its schema.
 type Problems<'a> = &'a [(&'a str, &'a str, &'a str)];
@@ -34,6 +37,10 @@ fn document() -> utoipa::openapi::OpenApi {
     let mut settings = serde_json::to_value(Schemas::openapi()).unwrap_or_default();
     let schemas = &mut settings["components"]["schemas"];
     schemas["Discount"]["properties"]["used_up"]["enum"] = json!([false]);
+    schemas["MarketSettings"]["properties"][return_days::FIELD] = json!({
+        "type": ["integer", "null"], "minimum": 0, "maximum": return_days::MAX_DAYS,
+        "description": "The days after the delivery in which shoppers can request a return, for orders from now on. By default, there is no limit. Buyers in the EEA and the UK have at least 14.",
+    });
     let rates = &mut schemas["TaxZone"]["properties"]["rates"];
     rates["minProperties"] = json!(1);
     rates["additionalProperties"]["maximum"] = json!(1_000_000);

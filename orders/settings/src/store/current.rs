@@ -6,12 +6,12 @@ use std::{
 };
 
 use orders_db::{DatabaseError, Wakeup};
-use orders_pricing::{Names, Setting, Settings};
+use orders_pricing::{Names, ReturnDays, Setting, Settings};
 use redis::{AsyncCommands, aio::ConnectionManager};
 use storefront_service::jobs::{Job, skip_failed};
 use tokio::sync::watch;
 
-use super::{MARK, SettingStore, names};
+use super::{MARK, SettingStore, names, return_days};
 use crate::{
     checkout_settings::{self, CheckoutSettingsFields},
     quote_hook::{self, HookEndpoint},
@@ -38,6 +38,8 @@ struct Loaded {
     settings: Vec<Setting>,
     names: Names,
     checkout: CheckoutSettingsFields,
+    /// Not in the copy, because a return needs PostgreSQL anyway.
+    return_days: ReturnDays,
     hook: Option<HookEndpoint>,
 }
 
@@ -118,6 +120,7 @@ impl CurrentSettings {
             settings: self.store.load().await?,
             names: names::all(&self.store.sql).await?,
             checkout: checkout_settings::read(&self.store.sql).await?.0,
+            return_days: return_days::all(&self.store.sql).await?,
             hook: quote_hook::endpoint(&self.store.sql).await?,
         })
     }
@@ -127,6 +130,7 @@ impl CurrentSettings {
             settings,
             names,
             checkout,
+            return_days,
             hook,
         } = loaded;
         // First, so that no quote sees the settings without their hook.
@@ -134,6 +138,7 @@ impl CurrentSettings {
         let named = settings.into_iter().map(|setting| names.add_to(setting));
         let settings: Settings = named.collect();
         let settings = settings.requiring_payment_method(checkout.requires_payment_method);
+        let settings = settings.with_return_days(return_days);
         self.settings.send_replace(Some(Arc::new(settings)));
     }
 
@@ -177,6 +182,7 @@ impl CurrentSettings {
                 settings,
                 names: parsed(names).unwrap_or_default(),
                 checkout: parsed(checkout).unwrap_or_default(),
+                return_days: ReturnDays::new(),
                 hook: parsed(hook),
             });
         }

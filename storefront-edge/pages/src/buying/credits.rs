@@ -2,7 +2,7 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-use orders_api::{Order, RefundBreakdown, RefundItem, RefundRow};
+use orders_api::{Order, RefundBreakdown, RefundItem, RefundRow, ReturnWindow, StoreCredit};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, Sku};
 
@@ -11,8 +11,16 @@ use storefront_types::{Money, Sku};
 pub(super) struct WithRefunds<T> {
     #[serde(flatten)]
     pub(super) answer: T,
-    #[serde(default)]
+    #[serde(flatten)]
+    pub(super) after_sale: AfterSale,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(super) struct AfterSale {
     pub(super) refund_breakdowns: Vec<DecidedRefund>,
+    pub(super) store_credit: Vec<StoreCredit>,
+    pub(super) return_window: Option<ReturnWindow>,
 }
 
 #[derive(Deserialize)]

@@ -27,7 +27,7 @@ use uuid::Uuid;
 
 use super::{
     cart_pages,
-    credits::{DecidedRefund, WithRefunds, credits},
+    credits::{AfterSale, WithRefunds, credits},
     receipt,
 };
 use crate::{
@@ -305,7 +305,7 @@ struct Feedback {
 async fn show(
     shop: &Shop,
     context: &CallContext,
-    (order, refunds): (&Order, &[DecidedRefund]),
+    (order, after_sale): (&Order, &AfterSale),
     link: &Link,
     feedback: Feedback,
 ) -> Response {
@@ -325,10 +325,17 @@ async fn show(
     let note = note.or(is_too_late.then_some(Text("order-too-late")));
     let purchase = Event::purchase(order, &|sku| goods::names(&goods, sku));
     let purchase = purchase.filter(|_| is_just_bought);
+    let mut returnable = returnable(order);
+    // The page says nothing about the window of an order that has nothing to return.
+    let return_window = after_sale.return_window.filter(|_| !returnable.is_empty());
+    if return_window.is_some_and(|window| !window.is_open) {
+        returnable.clear();
+    }
     let content = context! {
         analytics => Serde(purchase.as_slice()),
         order => Serde(order), goods => Serde(&goods), note => Serde(note), link => Serde(link), query => link.query(),
-        returnable => Serde(returnable(order)), credits => Serde(credits(order, refunds)), reason, sent_to,
+        returnable => Serde(returnable), credits => Serde(credits(order, &after_sale.refund_breakdowns)), reason, sent_to,
+        store_credit => Serde(&after_sale.store_credit), return_window => Serde(return_window),
     };
     let mut page = match is_just_bought {
         true => html::confirmation(shop, status, "order.html", content),
@@ -356,7 +363,7 @@ async fn order_page(
     }
     match forms::get::<WithRefunds<Order>>(shop, context, &link.target(id), headers).await {
         Ok(found) => {
-            let order = (&found.answer, found.refund_breakdowns.as_slice());
+            let order = (&found.answer, &found.after_sale);
             show(shop, context, order, link, feedback).await
         }
         Err(problem) => html::problem(shop, &problem),
@@ -380,7 +387,7 @@ impl Seen {
         feedback: Feedback,
     ) -> Response {
         if let Some(order) = &self.tracked.answer.order {
-            let order = (order, self.tracked.refund_breakdowns.as_slice());
+            let order = (order, &self.tracked.after_sale);
             return show(shop, context, order, link, feedback).await;
         }
         let refused = self.refused.as_ref();

@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use catalog_api::{PageDetails, Product};
 use http::{HeaderMap, Method};
-use orders_api::{Delivery, paths};
+use orders_api::{DeliveryWithReturns, paths};
 use storefront_edge_traffic::upstream::Answer;
 use storefront_types::{CallContext, Problem, ProblemType};
 
@@ -36,7 +36,7 @@ fn requests(product: &Product, details: &PageDetails) -> Option<[String; 2]> {
 }
 
 /// `None` if `orders` refuses the request, as released versions do.
-async fn ask(shop: &Shop, context: &CallContext, path: &str) -> Result<Option<Delivery>, Problem> {
+async fn ask(shop: &Shop, context: &CallContext, path: &str) -> Result<Option<DeliveryWithReturns>, Problem> {
     let headers = HeaderMap::new();
     let answer = shop.ask_orders(context, (Method::GET, path), &headers, Bytes::new());
     let answer = answer.await?;
@@ -68,7 +68,10 @@ pub(super) fn fetch(
             }
         };
         let (dearest, cheapest) = tokio::try_join!(ask(&shop, &context, &dearest), cheapest)?;
-        let price = |delivery: &Delivery| delivery.methods.first().map(|first| first.offer.price);
+        let price = |found: &DeliveryWithReturns| {
+            let first = found.delivery.methods.first();
+            first.map(|first| first.offer.price)
+        };
         Ok::<_, Problem>(dearest.map(|dearest| {
             let varies = cheapest.is_some_and(|cheapest| price(&cheapest) != price(&dearest));
             (dearest, varies)

@@ -26,7 +26,7 @@ use crate::running::{Running, text};
 const UNCHECKED: &[(&str, &str)] = &[
     (
         "staff enter it, and nothing else has it",
-        "assistants business business_details checkout_settings discount_name draft_order imported_order order_limit order_note order_own_fields quote_hook reorder_point seller_terms setting shipping_name \
+        "assistants business business_details checkout_settings discount_name draft_order imported_order order_limit order_note order_own_fields quote_hook reorder_point return_window seller_terms setting shipping_name \
          shop_provider stock_command stock_location digital_file digital_file_part licence_key.content \
          gift_card.created_at incoming_delivery.location incoming_delivery.quantity incoming_delivery.expected_on incoming_delivery.note \
          incoming_delivery.version incoming_receipt.location *.reason *.actor",
@@ -41,7 +41,7 @@ const UNCHECKED: &[(&str, &str)] = &[
     (
         "it notes a job's progress or a request's key, and the audit checks the result",
         "*.attempts *.due_at *.done_at *.next_attempt_at *.last_error *.command *.command_key order_transition.fingerprint \
-         order_effect.id order_effect.result coupon_stock licence_key.receipt provision:delete gift_card.is_active gift_card.suspended_by gift_card.withheld gift_card.claimed \
+         order_effect.id order_effect.result coupon_stock licence_key.receipt provision:delete gift_card.credit_number gift_card.credit_version gift_card.is_active gift_card.suspended_by gift_card.withheld gift_card.claimed \
          gift_card.claimed_until gift_card.adjustment gift_card.adjustment_units gift_card.adjusted_at incoming_delivery.is_unconfirmed \
          incoming_receipt.request incoming_receipt.settled incoming_receipt.answered_at ledger_account.invoiced_until \
          ledger_account.invoiced_month ledger_account.invoice_after ledger_account.next_transfer_at",

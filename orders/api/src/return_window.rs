@@ -1,0 +1,54 @@
+//! How long shoppers can request a return.
+
+use serde::{Deserialize, Serialize};
+use time::OffsetDateTime;
+use utoipa::ToSchema;
+
+use crate::Delivery;
+
+/// The limit for return requests of an order. Staff can record a return at any time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct ReturnWindow {
+    /// After the delivery. 0: the shop takes no return requests.
+    pub days: u16,
+    /// The last moment. Absent until the days have begun.
+    #[serde(
+        default,
+        with = "time::serde::rfc3339::option",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = Option<String>, format = DateTime)]
+    pub until: Option<OffsetDateTime>,
+    pub is_open: bool,
+}
+
+impl ReturnWindow {
+    pub const fn new(days: u16, until: Option<OffsetDateTime>, is_open: bool) -> Self {
+        Self {
+            days,
+            until,
+            is_open,
+        }
+    }
+}
+
+/// `GET /v1/delivery`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[non_exhaustive]
+pub struct DeliveryWithReturns {
+    #[serde(flatten)]
+    pub delivery: Delivery,
+    /// The days after the delivery in which shoppers can request a return. Absent without a limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub return_days: Option<u16>,
+}
+
+impl DeliveryWithReturns {
+    pub const fn new(delivery: Delivery, return_days: Option<u16>) -> Self {
+        Self {
+            delivery,
+            return_days,
+        }
+    }
+}
