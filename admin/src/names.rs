@@ -50,7 +50,7 @@ fn rule(path: &str) -> Option<Unknown> {
         "quotes" => Some(Unknown::Keep),
         "stock" if path == "stock/receive" => Some(Unknown::Ask),
         "deliveries" if path == "deliveries" => Some(Unknown::Ask),
-        "orders" if path == "orders" => Some(Unknown::Ask),
+        "orders" if path == "orders" || path.ends_with("/exchanges") => Some(Unknown::Ask),
         _ => None,
     }
 }

@@ -805,6 +805,8 @@ impl Letter {
                 ..Advice::default()
             },
             digital: Vec::new(),
+            credit_codes: Vec::new(),
+            is_exchange: false,
         };
         Some(Self::order(
             texts,

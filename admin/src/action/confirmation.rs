@@ -8,7 +8,9 @@ use std::{
 use axum::response::Response;
 use http::{Method, StatusCode};
 use minijinja::{context, value::Serde};
-use orders_api::{RefundBreakdown, RefundItem, RefundPreview, RefundPreviews, order_number};
+use orders_api::{
+    ExchangePreview, RefundBreakdown, RefundItem, RefundPreview, RefundPreviews, order_number,
+};
 use serde::Serialize;
 use serde_json::{Value, json};
 use storefront_types::{Currency, Money};
@@ -152,6 +154,38 @@ impl Confirmation {
         }
     }
 
+    /// The refund, and below it what its store credit pays.
+    fn of_exchange(exchange: ExchangePreview, fingerprint: String) -> Self {
+        let refund = &exchange.refund.breakdown;
+        let back = refund.to_payment + refund.to_gift_cards;
+        let back = Money::new(back, exchange.total.currency());
+        let title = match (exchange.to_pay.amount(), back.amount()) {
+            (0, 0) => t!("exchange-even"),
+            (0, _) => t!("exchange-and-refund", amount = money(back)),
+            _ => t!("exchange-and-charge", amount = money(exchange.to_pay)),
+        };
+        let mut previews = RefundPreviews::default();
+        previews.items.push(exchange.refund);
+        let mut shown = Self::of(&previews, fingerprint);
+        shown.title = title;
+        for line in &exchange.lines {
+            let item = format!("{} × {}", line.quantity, line.title);
+            let name = t!("exchange-item", item = item.as_str());
+            shown.rows.push((name, money(line.total)));
+            if line.is_sold_out {
+                let title = line.title.as_str();
+                shown.facts.push(t!("exchange-sold-out", title = title));
+            }
+        }
+        shown
+            .rows
+            .push((t!("exchange-total"), money(exchange.total)));
+        shown
+            .rows
+            .push((t!("exchange-to-pay"), money(exchange.to_pay)));
+        shown
+    }
+
     /// For a browser without scripts. The page carries the form's fields.
     pub(super) fn page(&self, path: &str, form: &Form) -> Response {
         let fields = form.fields().iter().filter(|(name, _)| name != FIELD);
@@ -174,7 +208,7 @@ impl Sender<'_> {
     ) -> Result<Option<Confirmation>, Refused> {
         let segments: Vec<&str> = path.split('/').collect();
         let is_batch = match segments[..] {
-            ["orders", _, "cancel" | "refund" | "return"] => false,
+            ["orders", _, "cancel" | "refund" | "return" | "exchanges"] => false,
             ["order-batches"] if matches!(form.get("_for"), Some("cancel" | "refund")) => true,
             _ => return Ok(None),
         };
@@ -185,10 +219,15 @@ impl Sender<'_> {
             return Ok(None);
         }
         let version = form.get("_version").map(str::to_owned);
+        let is_exchange = path.ends_with("/exchanges");
         let path = format!("{path}/preview");
         let answer = self.command(&Method::POST, &path, None, version, &content);
         let mut previews = RefundPreviews::default();
         match answer.await {
+            Ok(answer) if is_exchange => {
+                let shown = Confirmation::of_exchange(answer.parse()?, fingerprint);
+                return Ok(Some(shown));
+            }
             Ok(answer) if is_batch => previews = answer.parse()?,
             Ok(answer) => previews.items.push(answer.parse()?),
             // The colleague may not see amounts, or `orders` is older than the dashboard.

@@ -13,6 +13,7 @@ mod discounts;
 mod drafts;
 mod every_page;
 mod example;
+mod exchanges;
 mod forms;
 mod front_end;
 mod fulfilment;

@@ -67,7 +67,9 @@ async fn a_refund_says_where_its_money_goes() {
             json!([{"id": "card", "amount": dollars(3_998), "code": "20010-ABCDE-FGHJK-MNPQR"}]);
     });
     let data = json!({"order_id": order, "lines": [], "refund": dollars(3_998)});
-    running.publish_data("order-refunded", &order, 2, data).await;
+    running
+        .publish_data("order-refunded", &order, 2, data)
+        .await;
     let text = running.first("joe@example.org").await.text;
     let facts = "Store credit: $39.98\nGift card code: 20010-ABCDE-FGHJK-MNPQR\n";
     assert!(text.replace("\r\n", "\n").contains(facts), "{text}");

@@ -119,7 +119,7 @@ pub use refund::{
 pub use return_window::{DeliveryWithReturns, ReturnWindow};
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
-pub use store_credit::StoreCredit;
+pub use store_credit::{ExchangePreview, ReplacementItem, StoreCredit};
 pub use sub_order::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,
@@ -312,6 +312,10 @@ pub mod paths {
         pub const PREVIEW_REFUND: &str = "/admin/v1/orders/{id}/refund/preview";
         pub const PREVIEW_RETURN: &str = "/admin/v1/orders/{id}/return/preview";
         pub const PREVIEW_CANCEL: &str = "/admin/v1/orders/{id}/cancel/preview";
+        pub const EXCHANGES: &str = "/admin/v1/orders/{id}/exchanges";
+        /// `POST` with the body of an exchange: a [`crate::ExchangePreview`].
+        pub const PREVIEW_EXCHANGE: &str = "/admin/v1/orders/{id}/exchanges/preview";
+        pub const FINISH_EXCHANGE: &str = "/admin/v1/orders/{id}/exchanges/{exchange}/finish";
         /// `POST` with the body of a batch: [`crate::RefundPreviews`].
         pub const PREVIEW_BATCH: &str = "/admin/v1/order-batches/preview";
         /// `GET` and `PUT` [`crate::OrderLimit`].

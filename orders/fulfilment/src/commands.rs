@@ -222,7 +222,7 @@ pub(crate) fn terms(
     Ok(RefundTerms {
         refund_shipping,
         deduction: deduction.filter(|deduction| deduction.amount() > 0),
-        total: None,
+        ..RefundTerms::default()
     })
 }
 

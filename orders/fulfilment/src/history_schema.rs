@@ -1,7 +1,7 @@
 //! The schema of the changes in an order's history. `orders-api` has them as plain JSON, because
 //! their type belongs to `orders-records`.
 
-use orders_records::OrderChange;
+use orders_records::{OrderChange, Replacement};
 use utoipa::{
     PartialSchema, ToSchema,
     openapi::{ArrayBuilder, Object, ObjectBuilder, OpenApi, Ref, RefOr, Schema, Type},
@@ -21,11 +21,14 @@ pub fn document_history(document: &mut OpenApi) {
     let mut change = OrderChange::schema();
     if let RefOr::T(Schema::OneOf(kinds)) = &mut change {
         kinds.items.iter_mut().for_each(add_changed_fields);
+        kinds.items.iter_mut().for_each(add_replacement);
         kinds.items.insert(0, placed());
     }
     add_restock(&mut change);
     let mut schemas = vec![(name, change)];
     OrderChange::schemas(&mut schemas);
+    schemas.push((Replacement::name().into_owned(), Replacement::schema()));
+    Replacement::schemas(&mut schemas);
     components.schemas.extend(schemas);
 }
 
@@ -45,6 +48,17 @@ fn add_restock(change: &mut RefOr<Schema>) {
                 .description(Some("`false` if the goods did not return to stock."));
             kind.properties.insert("restock".to_owned(), restock.into());
         }
+    }
+}
+
+/// The history stores this beside the refund of an exchange.
+fn add_replacement(kind: &mut RefOr<Schema>) {
+    if let RefOr::T(Schema::Object(kind)) = kind
+        && kind.properties.contains_key("breakdown")
+    {
+        let reference = Ref::from_schema_name(Replacement::name());
+        kind.properties
+            .insert("replacement".to_owned(), RefOr::Ref(reference));
     }
 }
 

@@ -15,7 +15,9 @@ use utoipa::{
     openapi::{OpenApi, RefOr, Schema},
 };
 
-use crate::{app::App, drafts::linked::LinkedOrders, redaction::for_staff, store_credit::IssuedCredit};
+use crate::{
+    app::App, drafts::linked::LinkedOrders, redaction::for_staff, store_credit::IssuedCredit,
+};
 
 #[derive(Serialize, ToSchema)]
 struct LineAmounts {

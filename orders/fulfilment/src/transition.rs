@@ -4,8 +4,8 @@ use orders_api::messages;
 use orders_http::{database_failed, failed, no_such_order, unavailable};
 use orders_outbox::{Units, UnitsAt};
 use orders_records::{
-    NoCredit, OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, origins, places,
-    record_now,
+    NoCredit, OrderAggregate, OrderCommand, Refused, TransitionError, TransitionRequest, origins,
+    places, record_now,
 };
 use serde_json::json;
 use storefront_service::{ProblemResponse, invalid, invalid_field};

@@ -1,7 +1,8 @@
 //! Completes an order for display: right of withdrawal, return addresses, digital goods.
 
 use orders_api::{
-    ConsumerRules, Order, OrderDetail, ReturnRequest, ReturnState, ReturnWindow, WithdrawalRight, messages,
+    ConsumerRules, Order, OrderDetail, ReturnRequest, ReturnState, ReturnWindow, WithdrawalRight,
+    messages,
 };
 use orders_http::{Answer, calling_seller, database_failed, no_such_order, unavailable};
 use orders_records::{AnnotatedOrder, OrderAggregate, units_of};

@@ -185,6 +185,9 @@ pub struct Terms {
     pub deduction: Option<Money>,
     /// All that goes back. The deduction then follows from it.
     pub total: Option<Money>,
+    /// The fee of the payment method does not go back with the last unit.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub keeps_fee: bool,
 }
 
 /// What a shopper gets in an exchange. The history has it beside the refund, so that staff can finish
@@ -290,7 +293,9 @@ impl Command {
 
     pub fn is_without_restock(&self) -> bool {
         match self {
-            Self::ForSeller { command, .. } | Self::AsCredit { command, .. } => command.is_without_restock(),
+            Self::ForSeller { command, .. } | Self::AsCredit { command, .. } => {
+                command.is_without_restock()
+            }
             _ => matches!(self, Self::WithoutRestock { .. }),
         }
     }

@@ -52,7 +52,12 @@ impl Origin {
     }
 
     /// With a `secret`, it has the code.
-    pub(crate) fn shown(self, card: &CreditCard, amount: Money, secret: Option<&[u8]>) -> StoreCredit {
+    pub(crate) fn shown(
+        self,
+        card: &CreditCard,
+        amount: Money,
+        secret: Option<&[u8]>,
+    ) -> StoreCredit {
         let mut credit = StoreCredit::new(card.id.as_str().to_owned(), amount);
         credit.code = secret.map(|secret| self.code(card.number, secret));
         credit

@@ -24,6 +24,7 @@ mod dropped_requests;
 mod durability;
 mod encrypted;
 mod events;
+mod exchanges;
 mod failover;
 mod feed;
 mod free_shipping;

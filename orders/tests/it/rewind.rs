@@ -131,6 +131,54 @@ async fn a_lost_order_returns_and_neither_its_key_nor_its_invoice_number_is_used
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn lost_store_credit_returns_and_its_refund_is_not_paid_twice() {
+    let (mut running, orders) = Running::with_stock().await;
+    let id = new_guest(&orders).buy(&[("LAMP", 2)]).await;
+    pay(&orders, &id).await;
+    let ship = format!("orders/{id}/ship");
+    as_owner(&orders)
+        .command(&ship, json!({"carrier": "UPS"}))
+        .await;
+    orders.settle().await;
+    drop(orders);
+    let old_state = copy(&running).await;
+
+    let path = format!("orders/{id}");
+    let refund = async |orders: &ServiceProcess, is_credit: bool| {
+        let body = json!({"lines": [{"sku": "LAMP", "quantity": 1}], "as_store_credit": is_credit});
+        let staff = as_owner(orders);
+        staff.command(&format!("{path}/refund"), body).await;
+        staff.read(&path).await
+    };
+    let orders = running.orders(None, &[]).await;
+    let issued = refund(&orders, true).await["store_credit"].clone();
+    let card = format!("giftcard:{}", issued[0]["id"].as_str().unwrap());
+    running.until_for_sale(&card).await;
+    drop(orders);
+
+    running.database_url = old_state;
+    let orders = running.orders(None, &[]).await;
+    until("the comparison", async || {
+        running
+            .count("rewind_guard where is_compared_with_inventory()")
+            .await
+            == 1
+    })
+    .await;
+    let restored = as_owner(&orders).read(&path).await;
+    assert_eq!(restored["store_credit"], issued);
+    assert!(restored["notes"].to_string().contains("store credit"));
+    // Staff repeat it as an ordinary refund.
+    let repeated = refund(&orders, false).await;
+    assert_eq!(repeated["store_credit"], issued);
+    assert_eq!(repeated["balance"]["owed"]["amount"], 0);
+    let next = refund(&orders, true).await;
+    assert_ne!(next["store_credit"][1]["id"], issued[0]["id"]);
+    assert_eq!(next["balance"]["refunded"]["amount"], 4_000);
+    assert_eq!(running.stock(&card).await.on_hand(), 2_000);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn lost_uploads_and_deliveries_create_no_unit() {
     let upload = async |orders: &ServiceProcess, numbers: &[u8]| {
         let keys = Vec::from_iter(numbers.iter().map(|n| format!("NEW-{n}")));

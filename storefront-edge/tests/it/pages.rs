@@ -205,6 +205,8 @@ async fn orders() -> String {
         let price = json!({"amount": 4200, "currency": "USD"});
         json!({
             "refund_breakdowns": if status == "shipped" { breakdowns() } else { vec![] },
+            "store_credit": if status == "shipped" { vec![json!({"id": "card", "amount": price, "code": "20010-ABCDE"})] } else { vec![] },
+            "return_window": {"days": 30, "until": "2099-01-09T12:00:00Z", "is_open": true},
             "id": id, "number": "7K2M9-4XQ0D", "status": status, "total": {"amount": 4360, "currency": "USD"}, "delivery_address": address, "placed_at": "2026-01-01T00:00:00Z",
             "lines": [{"sku": "LAMP-S", "quantity": 1, "unit_price": price}],
             "discounts": [{"id": "WINTER10", "amount": {"amount": 420, "currency": "USD"}}], "shipping_method": "next-day",
@@ -322,6 +324,8 @@ async fn an_order_says_what_each_refund_gave_back_and_what_the_shop_retained() {
         let has_amount = row.contains(&format!("<dd>{amount}</dd>"));
         assert!(row.starts_with(name) && has_amount, "{name}: {row}");
     }
+    page.has("<code>20010-ABCDE</code>");
+    page.has("You can request a return until");
     let placed = shop.page(&format!("{ID}0")).await;
     assert!(!placed.text.contains("Credit of"), "{placed}");
 }

@@ -58,7 +58,8 @@ const TESTS: &str = "select id from shop_order where id = any($1) and is_test";
 const KEYS: &str =
     "select order_id, sku, count(*) from licence_key where order_id = any($1) group by 1, 2";
 
-const STORE_CREDIT: &str = "select credit_order, amount, currency::text from gift_card where credit_order = any($1)";
+const STORE_CREDIT: &str =
+    "select credit_order, amount, currency::text from gift_card where credit_order = any($1)";
 
 const PROVIDING: &str =
     "select order_id from provision where order_id = any($1) and done_at is null";

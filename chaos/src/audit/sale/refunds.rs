@@ -19,8 +19,9 @@ pub(super) fn check(record: &Record, history: &History) -> impl Iterator<Item = 
     let issued = record.store_credit.iter();
     let issued = issued.filter(|(_, currency)| *currency == record.quote.currency);
     let issued: i64 = issued.map(|(amount, _)| amount).sum();
-    let difference =
-        || format!("its history refunds {credit} as store credit, but its gift cards have {issued}");
+    let difference = || {
+        format!("its history refunds {credit} as store credit, but its gift cards have {issued}")
+    };
     let amounts = sum(record, refunded)
         .or_else(|| breakdowns(record))
         .or_else(|| lines(record, history))

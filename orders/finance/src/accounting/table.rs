@@ -332,7 +332,10 @@ mod tests {
         let rows = String::from_utf8(table.rows(&[note])).unwrap();
         assert!(rows.contains(",-119.00,EUR,"), "{rows}");
         let sums = String::from_utf8(table.sums()).unwrap();
-        assert!(sums.contains(",Refunded as store credit,,,,,,,,,50.00,EUR,"), "{sums}");
+        assert!(
+            sums.contains(",Refunded as store credit,,,,,,,,,50.00,EUR,"),
+            "{sums}"
+        );
     }
 
     #[test]

@@ -30,7 +30,7 @@ use crate::{
 /// Orders of one statement.
 const BATCH_SIZE: usize = 100;
 
-fn preview(
+pub(super) fn preview(
     order: &OrderAggregate,
     command: &OrderCommand,
 ) -> Result<RefundPreview, ProblemResponse> {
@@ -39,7 +39,7 @@ fn preview(
 }
 
 impl App {
-    async fn current(&self, id: OrderId) -> Result<OrderAggregate, ProblemResponse> {
+    pub(super) async fn current(&self, id: OrderId) -> Result<OrderAggregate, ProblemResponse> {
         let mut found = self.states.read(id).await.map_err(database_failed)?;
         if found.is_none() && recorded(self, &background_context(), id).await? {
             found = self.states.read(id).await.map_err(database_failed)?;

@@ -66,7 +66,8 @@ mod tests {
             ("NO", None, Some(14)),
             ("NO", Some(10), Some(30)),
         ] {
-            let found = settings.return_days(Currency::EUR, country.parse().unwrap(), placed.map(day));
+            let found =
+                settings.return_days(Currency::EUR, country.parse().unwrap(), placed.map(day));
             assert_eq!(found, expected, "{country} {placed:?}");
         }
     }

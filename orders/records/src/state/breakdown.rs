@@ -127,6 +127,9 @@ impl OrderState {
         let mut retained = vec![0; amounts.len()];
         let mut covers = change.covers().cloned().unwrap_or_default();
         for (at, charge) in self.charges.iter().enumerate() {
+            if charge.item == RefundItem::Fee && terms.keeps_fee {
+                retained[at] = std::mem::take(&mut amounts[at]);
+            }
             let lines = self.lines.iter().zip(&after.lines).zip(&self.charges);
             let mut moved = lines
                 .filter(|((before, after), own)| before != after && own.seller == charge.seller)

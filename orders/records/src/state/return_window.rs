@@ -45,7 +45,8 @@ mod tests {
     fn the_days_count_from_the_delivery_and_end_no_withdrawal() {
         let mut state = OrderState::placed(&accepted(1, &[("cup", 1, 250)]).priced);
         let now = datetime!(2027-03-25 12:00 UTC);
-        let window = |state: &OrderState, days, rules| state.return_window((days, rules), "UTC", now);
+        let window =
+            |state: &OrderState, days, rules| state.return_window((days, rules), "UTC", now);
         assert!(window(&state, 14, ConsumerRules::None).is_open);
         assert!(!window(&state, 0, ConsumerRules::None).is_open);
 

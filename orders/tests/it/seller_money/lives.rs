@@ -1,5 +1,5 @@
-//! Random order lives with two sellers, two colleagues, discounts, fees, gift cards, refunds in the
-//! provider's dashboard, and a provider that sometimes fails. Each shopper pays for exactly what she
+//! Random order lives with two sellers, two colleagues, discounts, fees, gift cards, store credit,
+//! refunds in the provider's dashboard, and a provider that sometimes fails. Each shopper pays for exactly what she
 //! keeps, less what staff chose to refund and plus what they retained. Each seller gets exactly its
 //! share, and each refund equals its credit notes. `TEST_SEED` chooses other lives, and `MONEY_ORDERS`
 //! more.
@@ -283,7 +283,18 @@ async fn live(books: &Books, life: &mut Life, random: &mut StdRng) {
         if total(&life.model) == 0 {
             return;
         }
-        if let Some((command, body)) = step(&mut life.model, random) {
+        if let Some((command, mut body)) = step(&mut life.model, random) {
+            if command == "refund" && random.random_bool(0.4) {
+                let mut credit = body.clone();
+                credit["as_store_credit"] = true.into();
+                // The shop refuses it for sellers, and for money that has gone back already.
+                let preview = act(&books.owner, &life.id, "refund/preview", &credit).await;
+                if preview.is_success() {
+                    body = credit;
+                } else {
+                    preview.expect(409).has("credit");
+                }
+            }
             send_twice(books, &life.id, command, &body).await;
         }
         life.model.settle();
@@ -301,8 +312,10 @@ async fn clear_balance(books: &Books, life: &mut Life) -> Value {
         let on_card = life.gift_card.as_ref().map_or(0, |_| GIFT_CARD);
         let beyond = cents("paid")? - cents("refunded")? - kept;
         let history = order["history"].as_array()?.iter();
-        let to_card =
-            history.filter_map(|entry| entry["change"]["breakdown"]["to_gift_cards"].as_i64());
+        let refunds = history.map(|entry| &entry["change"]["breakdown"]);
+        let to_card = refunds.flat_map(|refund| {
+            ["to_gift_cards", "to_store_credit"].map(|to| refund[to].as_i64().unwrap_or(0))
+        });
         let is_current = beyond == on_card - to_card.sum::<i64>() - life.by_bank;
         (is_current && effects.all(|effect| effect["is_done"] == true)).then_some(order)
     })
@@ -353,6 +366,11 @@ async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
                 .await
                 .on_hand();
             by_gift_card = GIFT_CARD - left.cast_signed();
+        }
+        for card in order["store_credit"].as_array().into_iter().flatten() {
+            let sku = format!("giftcard:{}", card["id"].as_str().unwrap());
+            books.shop.running.until_for_sale(&sku).await;
+            by_gift_card -= books.shop.running.stock(&sku).await.on_hand().cast_signed();
         }
         let paid = by_card + by_gift_card - life.by_bank;
         assert_eq!(paid, total(&life.model), "{:?} {order}", life.model);

@@ -36,7 +36,11 @@ fn requests(product: &Product, details: &PageDetails) -> Option<[String; 2]> {
 }
 
 /// `None` if `orders` refuses the request, as released versions do.
-async fn ask(shop: &Shop, context: &CallContext, path: &str) -> Result<Option<DeliveryWithReturns>, Problem> {
+async fn ask(
+    shop: &Shop,
+    context: &CallContext,
+    path: &str,
+) -> Result<Option<DeliveryWithReturns>, Problem> {
     let headers = HeaderMap::new();
     let answer = shop.ask_orders(context, (Method::GET, path), &headers, Bytes::new());
     let answer = answer.await?;

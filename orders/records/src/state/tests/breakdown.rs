@@ -7,7 +7,7 @@ use orders_pricing::{Cart, Wanted, quote};
 use serde_json::{Value, json};
 
 use super::*;
-use crate::command::Terms;
+use crate::command::{NoCredit, Terms};
 
 /// The first and the last one have 7 %, and the others 19 %.
 const SKUS: [&str; 4] = ["book", "lamp", "seller:oilmill:jug", "seller:oilmill:oil"];
@@ -208,6 +208,71 @@ fn a_refund_at_the_provider_counts_before_the_gift_card() {
     assert!(!state.is_suspended());
 }
 
+fn as_credit(command: Command, limit: Option<i64>) -> Command {
+    Command::AsCredit {
+        limit,
+        replacement: None,
+        command: Box::new(command),
+    }
+}
+
+#[test]
+fn store_credit_takes_the_money_of_gift_cards_first_and_a_lost_one_counts() {
+    let shop = Shop {
+        gift_card: 2_000,
+        ..Shop::default()
+    };
+    let mut state = shipped(shop, &[("lamp", 3, 3_000)]);
+    let lamp = take_back("lamp");
+    for (command, issued, expected) in [
+        (as_credit(lamp.clone(), Some(1_500)), 0, [1_500, 500, 1_000]),
+        // PostgreSQL has lost a refund that issued 40.00.
+        (lamp.clone(), 5_500, [3_000, 0, 0]),
+        (lamp.clone(), 5_500, [1_000, 0, 2_000]),
+    ] {
+        state.account.issued_credit = issued;
+        let change = state.decide(&command).unwrap().unwrap();
+        assert_eq!(state.credit_to_issue(&change) > 0, issued == 0);
+        let refund = refund(&mut state, &command);
+        let found = [
+            refund.to_store_credit,
+            refund.to_gift_cards,
+            refund.to_payment,
+        ];
+        assert_eq!(found, expected);
+    }
+    assert_eq!(state.balance(), -3_000);
+}
+
+#[test]
+fn store_credit_never_exceeds_the_money_that_the_shop_holds() {
+    let shop = Shop {
+        fee: Some(0),
+        ..Shop::default()
+    };
+    let mut state = OrderState::placed(&priced(shop, &[("lamp", 2, 3_000), (SKUS[2], 1, 1_000)]));
+    carry_out(&mut state, &Command::Allocate { lines: Vec::new() });
+    carry_out(
+        &mut state,
+        &ship([units("lamp", 2), units(SKUS[2], 1)].concat()),
+    );
+    let lamp = take_back("lamp").credited(true);
+    let refused = |why| Err(Refused::NoCredit(why));
+    assert_eq!(state.decide(&lamp), refused(NoCredit::NotHeld));
+    let jug = take_back(SKUS[2]).credited(true);
+    assert_eq!(state.decide(&jug), refused(NoCredit::SellersGoods));
+    let receive = Command::Receive {
+        amount: Some(euros(5_000)),
+        reference: None,
+        is_enough: false,
+    };
+    carry_out(&mut state, &receive);
+    let refund = refund(&mut state, &lamp);
+    assert_eq!(refund.to_store_credit, 1_000);
+    assert_eq!(refund.not_charged, 2_000);
+    assert_eq!(state.balance(), 0);
+}
+
 fn apply_stored(state: &mut OrderState, change: Value) {
     let change = serde_json::from_value(change).unwrap();
     state.apply(&change, OffsetDateTime::UNIX_EPOCH);
@@ -258,6 +323,7 @@ fn any_command() -> impl Strategy<Value = Command> {
             refund_shipping,
             deduction: Some(euros(amount / 10)),
             total: None,
+            keeps_fee: amount % 5 == 0,
         };
         let lines = units(name, 1);
         let command = match kind {
@@ -269,6 +335,10 @@ fn any_command() -> impl Strategy<Value = Command> {
             6 => Command::Refund(Refund::Lines(lines)).on_terms(terms),
             7 => reduce(name, amount),
             _ => Command::Refund(Refund::Amount(euros(amount))),
+        };
+        let command = match amount % 3 {
+            0 if kind > 1 => as_credit(command, (amount % 2 == 0).then_some(amount)),
+            _ => command,
         };
         command.for_seller(sku(name).seller().filter(|_| is_seller).as_ref())
     })
@@ -303,6 +373,7 @@ fn attempt(state: &mut OrderState, command: &Command, refunds: &mut Vec<RefundBr
             refund.offset,
             refund.to_gift_cards,
             refund.to_payment,
+            refund.to_store_credit,
             refund.not_charged,
         ];
         assert!(parts.iter().all(|part| *part >= 0), "{change:?}");
@@ -353,6 +424,11 @@ proptest! {
         let invoiced = priced.quote.taxes.iter().map(|row| (row.ppm, (row.base, row.tax)));
         prop_assert_eq!(credited, invoiced.collect::<BTreeMap<_, _>>());
         let to_cards: i64 = refunds.iter().map(|refund| refund.to_gift_cards).sum();
-        prop_assert_eq!(to_cards, priced.quote.total - priced.quote.to_pay);
+        let credit: i64 = refunds.iter().map(|refund| refund.to_store_credit).sum();
+        let to_payment: i64 = refunds.iter().map(|refund| refund.to_payment).sum();
+        prop_assert!(to_cards <= priced.quote.total - priced.quote.to_pay);
+        prop_assert!(to_payment <= priced.quote.to_pay);
+        prop_assert_eq!(to_cards + credit + to_payment, priced.quote.total);
+        prop_assert_eq!(state.balance(), -to_payment);
     }
 }
