@@ -113,6 +113,22 @@ storefront_types::declare_messages! {
     invalid_vat_number() = "use 4 to 20 letters and digits, such as DE123456789";
     provider_refused(reason) = "the payment provider refused: {reason}";
     payment_voided() = "the provider voided the payment, or never had it";
+    state_not_registered(state) = "you do not collect sales tax in {state}; register the state first";
+    not_a_rate_table() = "the table needs the columns State, ZipCode and EstimatedCombinedRate";
+    no_local_rates() = "the table has no rates; the earlier ones stay";
+    too_many_rate_rows(max) = "the table has more than {max} rows; upload one state at a time";
+    rate_of_other_state(row, text, state) =
+        "row {row} has the state \"{text}\", not {state}; upload each state's own table. Nothing was changed";
+    invalid_rate_zip(row, text) =
+        "row {row} has the ZIP code \"{text}\"; use five digits. Nothing was changed";
+    invalid_local_rate(row, text) =
+        "row {row} has the rate \"{text}\"; write it as 0.0825 or 8.25%, below 25%. Nothing was changed";
+    mixed_rate_scales(first, row) =
+        "rows {first} and {row} mix fractions and percentages; write all rates as 0.0825, or all as 8.25%. Nothing was changed";
+    conflicting_local_rates(first, row, zip) =
+        "rows {first} and {row} have different rates for {zip}; delete one of them. Nothing was changed";
+    tax_report_too_large(max) =
+        "this period has more than {max} documents; choose a shorter one. The CSV file under Accounting covers longer periods than the page";
     invalid_month() = "use a month such as 2026-12";
     export_busy() = "the shop prints another month now; try again in a minute";
     too_many_intervals() = "choose longer parts, or a shorter period";

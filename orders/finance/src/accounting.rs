@@ -6,6 +6,7 @@ mod period;
 mod sales;
 mod split;
 mod table;
+mod tax_report;
 mod visits;
 
 pub(crate) use best_sellers::ProductSales;
@@ -13,3 +14,4 @@ pub(crate) use period::{Month, Step, starts};
 pub use sales::Sales;
 pub(crate) use sales::{CountrySales, Totals};
 pub(crate) use table::Table;
+pub(crate) use tax_report::{TaxByPlace, TaxOfRegion, TaxSums};

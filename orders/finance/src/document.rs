@@ -8,12 +8,14 @@ mod commission;
 mod content;
 mod gift_card_shares;
 mod logos;
+mod look;
 mod numbers;
 mod of_sellers;
 mod page;
 mod particulars;
 mod print;
 mod shown;
+mod style;
 mod sub_orders;
 mod titles;
 mod words;
@@ -41,6 +43,7 @@ use content::{Issuer, OnBehalf, Timing};
 use numbers::{Due, Ready};
 use particulars::Particulars;
 use shown::Shown;
+use style::Style;
 
 pub(crate) use content::{Content, Seller, Taxed};
 pub(crate) use logos::Logos;
@@ -397,6 +400,7 @@ impl Documents {
             country: known.country.clone(),
             tax_number: known.business.tax_number.clone(),
             contact: known.business.contact.clone(),
+            style: known.profile().map(Style::of),
         }
     }
 

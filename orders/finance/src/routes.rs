@@ -5,6 +5,7 @@ mod balances;
 mod payouts;
 mod sales;
 mod statements;
+mod tax_report;
 mod visits;
 
 use std::sync::Arc;
@@ -28,6 +29,8 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(accounting::show))
         .routes(routes!(accounting::table))
         .routes(routes!(accounting::invoices))
+        .routes(routes!(tax_report::tax_report))
+        .routes(routes!(tax_report::tax_table))
         .routes(routes!(balances::list))
         .routes(routes!(balances::show))
         .routes(routes!(balances::set_bank_account))

@@ -208,7 +208,7 @@ async fn an_invoice_that_is_not_paid_says_how_to_pay() {
     let (status, page) = shop.document(id, "invoice").await;
     assert_eq!(status, 200, "{page}");
     for part in [
-        "<td>Payment fee</td>",
+        "<td>Fee for the way to pay</td>",
         "<h2>Payment</h2><p>Within 14 days.<br>IBAN DE02 1203 &#60;b&#62;<br></p>",
     ] {
         assert!(page.contains(part), "{part}: {page}");

@@ -354,7 +354,7 @@ async fn the_fee_is_on_the_credit_note_of_the_refund_that_has_it() {
         assert_eq!(previews["items"][nth]["total"], dollars(4_650));
         refund(&staff, id, "cancel", json!({})).await;
         let notes = credit_note(&staff, id, number).await;
-        for part in ["Payment fee", "$1.50", "$45.00"] {
+        for part in ["Fee for the way to pay", "$1.50", "$45.00"] {
             assert!(notes.contains(part), "{part}: {notes}");
         }
     }

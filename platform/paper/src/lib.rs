@@ -24,6 +24,10 @@ pub use fonts::{Block, Side, Style, write};
 pub const WIDTH: f32 = 595.28;
 pub const HEIGHT: f32 = 841.89;
 
+/// Width and height.
+pub const A4: (f32, f32) = (WIDTH, HEIGHT);
+pub const LETTER: (f32, f32) = (612.0, 792.0);
+
 /// The thickness of a line.
 const THIN: f32 = 0.5;
 
@@ -125,7 +129,11 @@ impl Paper {
     }
 
     pub fn add(&mut self, sheet: Sheet) {
-        let Some(size) = PageSettings::from_wh(WIDTH, HEIGHT) else {
+        self.add_of_size(sheet, A4);
+    }
+
+    pub fn add_of_size(&mut self, sheet: Sheet, (width, height): (f32, f32)) {
+        let Some(size) = PageSettings::from_wh(width, height) else {
             return;
         };
         let mut page = self.document.start_page_with(size);

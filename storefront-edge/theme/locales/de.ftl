@@ -622,6 +622,10 @@ guess-wait =
        *[other] Das war mehrmals falsch. Bitte prüfen Sie es, und versuchen Sie es in { $count } Minuten noch einmal.
     }
 invoice = Rechnung
+receipt = Kaufbeleg
+receipt-pdf = Kaufbeleg als PDF
+tax-invoice = Steuerrechnung
+tax-invoice-pdf = Steuerrechnung als PDF
 invoice-pdf = Rechnung als PDF
 order-too-late = Sie hatten diese Bestellung schon aufgegeben, für Änderungen war es deshalb zu spät. Sie gilt so, wie sie hier steht.
 order-not-canceled = Diese Bestellung lässt sich nicht mehr stornieren.

@@ -634,6 +634,10 @@ guess-wait =
        *[other] Too many failed attempts. Please check your details, and try again in { $count } minutes.
     }
 invoice = Invoice
+receipt = Receipt
+receipt-pdf = Download receipt (PDF)
+tax-invoice = Tax invoice
+tax-invoice-pdf = Download tax invoice (PDF)
 invoice-pdf = Download invoice (PDF)
 order-too-late = You had already placed this order, so any change came too late. The order stands as shown here.
 order-not-canceled = This order can no longer be canceled.

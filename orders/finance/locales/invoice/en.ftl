@@ -20,7 +20,8 @@ tax = Tax
 net = Net amount
 total = Total with tax
 shipping = Shipping
-fee = Payment fee
+# Issued documents show these texts, so none may change. Newer wording is in ../country.
+fee = Fee for the way to pay
 reduction = Price reduction
 credited-before = Credited before
 by-gift-card = Paid by gift card

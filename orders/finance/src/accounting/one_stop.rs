@@ -8,7 +8,7 @@ use storefront_types::Currency;
 use texts::zone::Zone;
 use time::OffsetDateTime;
 
-use crate::document::{Issued, Kind, Taxed};
+use crate::document::{Issued, Taxed};
 
 /// Northern Ireland counts as a country of the EU for goods.
 const NORTHERN_IRELAND: &str = "XI";
@@ -88,10 +88,7 @@ impl OneStop {
         if country == self.home || !is_in_eu || taxed.tax == 0 {
             return;
         }
-        let sign = match document.kind {
-            Kind::Invoice => 1,
-            Kind::CreditNote => -1,
-        };
+        let sign = document.kind.sign();
         let sold_in = document.invoice_taxed_at.map(|at| Quarter::of(at, zone));
         let line = Line {
             corrects: sold_in.filter(|sold_in| *sold_in < Quarter::of(document.taxed_at, zone)),

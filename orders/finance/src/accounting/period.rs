@@ -51,6 +51,10 @@ impl Month {
         self.first
     }
 
+    pub(crate) fn last_day(self) -> Date {
+        self.end.previous_day().unwrap_or(self.first)
+    }
+
     /// Its first moment, and that of the next month or day.
     pub(crate) fn period(self, zone: &Zone) -> (OffsetDateTime, OffsetDateTime) {
         (zone.start_of(self.first), zone.start_of(self.end))

@@ -83,9 +83,10 @@ impl Table {
     }
 
     fn of_document(&mut self, document: &Issued) -> Vec<Row> {
-        let (name, sign) = match document.kind {
-            Kind::Invoice => ("Invoice", 1),
-            Kind::CreditNote => ("Credit note", -1),
+        let sign = document.kind.sign();
+        let name = match document.kind {
+            Kind::Invoice => "Invoice",
+            Kind::CreditNote => "Credit note",
         };
         let day = |at| spreadsheet::day(self.zone.local(at));
         let commission = document
@@ -152,15 +153,9 @@ impl Table {
             net: content.for_gift_cards,
             ..Taxed::default()
         };
-        let untaxed = content.taxes.iter().find(|taxed| taxed.ppm == 0);
-        let untaxed = Taxed {
-            net: untaxed.map_or(0, |taxed| taxed.net) - cards.net,
-            ..Taxed::default()
-        };
-        let taxed = content.taxes.iter().filter(|taxed| taxed.ppm > 0);
-        std::iter::once(&untaxed)
-            .chain(taxed)
-            .map(|taxed| (self.dialect.percent(taxed.ppm), *taxed))
+        content
+            .sales()
+            .map(|taxed| (self.dialect.percent(taxed.ppm), taxed))
             .chain([(GIFT_CARDS.to_owned(), cards)])
             .filter(|(_, taxed)| taxed.net != 0 || taxed.tax != 0)
             .collect()

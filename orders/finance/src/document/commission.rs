@@ -7,6 +7,7 @@
 use catalog_api::SellerDetails;
 use orders_api::Address;
 use orders_db::{Connections, DatabaseError, within};
+use orders_pricing::is_in_vat_area;
 use orders_settings::Known;
 use sha2::{Digest, Sha256};
 use sqlx::{Connection, types::Json};
@@ -179,7 +180,7 @@ impl SellerMonth {
             commission: Some(CommissionOf {
                 seller: self.seller.clone(),
                 tax_number: to.tax_number.clone(),
-                is_reverse_charge: is_abroad && taxes.iter().any(|taxed| taxed.ppm == 0),
+                is_reverse_charge: is_abroad && is_in_vat_area(&known.country, "") && taxes.iter().any(|taxed| taxed.ppm == 0),
             }),
             taxes,
         };

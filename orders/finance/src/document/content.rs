@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, SellerId, Sku};
 use time::OffsetDateTime;
 
-use super::particulars::Particulars;
+use super::{particulars::Particulars, style::Style};
 
 /// A million parts are the whole.
 const WHOLE: i64 = 1_000_000;
@@ -104,6 +104,9 @@ pub(crate) struct Seller {
     pub(crate) logo: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) color: Option<String>,
+    /// `None` in older documents, and in a shop that has not named its country.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) style: Option<Style>,
 }
 
 impl Seller {
@@ -208,6 +211,22 @@ impl Timing {
 impl Content {
     pub(super) fn tax(&self) -> i64 {
         self.taxes.iter().map(|taxed| taxed.tax).sum()
+    }
+
+    /// The amounts for each tax rate, the lowest first, without sold gift cards.
+    pub(crate) fn sales(&self) -> impl Iterator<Item = Taxed> {
+        let untaxed = self.taxes.iter().find(|taxed| taxed.ppm == 0);
+        let mut untaxed = untaxed.copied().unwrap_or_default();
+        untaxed.net -= self.for_gift_cards;
+        let taxed = self.taxes.iter().filter(|taxed| taxed.ppm > 0);
+        std::iter::once(untaxed).chain(taxed.copied())
+    }
+
+    /// Without tax.
+    pub(crate) fn shipping(&self) -> i64 {
+        let rows = self.rows.iter();
+        let shipping = rows.filter(|row| matches!(row.what, What::Shipping { .. }));
+        shipping.map(|row| row.net).sum()
     }
 
     fn new(order: &OrderAggregate, issuer: &Issuer, rows: Vec<Row>, taxes: Vec<Taxed>) -> Self {

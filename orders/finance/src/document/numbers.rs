@@ -6,6 +6,7 @@
 
 use orders_api::Address;
 use orders_db::{Connections, DatabaseError, within};
+use orders_pricing::Jurisdiction;
 use sqlx::{AssertSqlSafe, Row, postgres::PgRow, types::Json};
 use storefront_types::{OrderId, enum_names};
 use time::OffsetDateTime;
@@ -29,6 +30,16 @@ pub(crate) enum Kind {
 }
 
 enum_names!(Kind, Invoice = "invoice", CreditNote = "credit_note");
+
+impl Kind {
+    /// How its amounts count in a sum.
+    pub(crate) const fn sign(self) -> i64 {
+        match self {
+            Self::Invoice => 1,
+            Self::CreditNote => -1,
+        }
+    }
+}
 
 /// Names one document of an order: the version is 1 for an invoice, and that of the refund for a
 /// credit note.
@@ -94,6 +105,17 @@ impl Issued {
             billing.company.as_ref().or(name)
         });
         named.unwrap_or(&self.address.name)
+    }
+
+    /// Where the tax belongs. An older document names only its address, or the country of its pickup.
+    pub(crate) fn jurisdiction(&self) -> Option<Jurisdiction> {
+        let content = self.content.as_ref()?;
+        let (country, region) = match &content.picked_up_in {
+            Some(country) => (country, None),
+            None => (&self.address.country, self.address.region.as_deref()),
+        };
+        let stored = content.particulars.jurisdiction.clone();
+        stored.or_else(|| Some(Jurisdiction::of_address(country.parse().ok()?, region)))
     }
 
     /// The number of the invoice that a credit note corrects.

@@ -14,6 +14,7 @@ use time::OffsetDateTime;
 use super::{
     content::{Content, Seller},
     numbers::{Due, Issued, Kind, Place, issued},
+    style::Style,
 };
 
 /// Documents of one transaction, and sellers of one query.
@@ -113,6 +114,7 @@ pub(super) async fn number(
     sql: &Connections,
     seller: &SellerId,
     details: &SellerDetails,
+    style: Option<Style>,
 ) -> Result<bool, DatabaseError> {
     let country = details
         .country
@@ -128,6 +130,7 @@ pub(super) async fn number(
             .to_owned(),
         logo: None,
         color: None,
+        style,
     };
     within(async {
         let mut connection = sql.acquire().await?;

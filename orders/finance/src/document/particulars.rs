@@ -1,7 +1,8 @@
-//! What a document says besides its amounts: the buyer, the due date, and why it has no tax. Pure.
+//! What a document says besides its amounts: the buyer, the due date, who gets its tax, or why it has
+//! none. Pure.
 
 use orders_api::{Billing, WayToPay};
-use orders_pricing::is_in_vat_area;
+use orders_pricing::{Jurisdiction, TaxCertificate, is_in_vat_area};
 use orders_records::OrderAggregate;
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
@@ -28,6 +29,14 @@ pub(crate) struct Particulars {
     /// The part of a credit note that the buyer got as a gift card, in minor units.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) store_credit: Option<i64>,
+    /// The buyer pays after the document is issued.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_billed: bool,
+    /// That of the quote, so that a refund counts where its sale did.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) jurisdiction: Option<Jurisdiction>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) certificate: Option<TaxCertificate>,
 }
 
 impl Particulars {
@@ -37,7 +46,17 @@ impl Particulars {
         let has_parcel = quote.shipping.pick_up.is_none()
             && quote.shipping.method.as_str() != orders_api::NO_SHIPPING
             && !quote.lines.is_empty();
+        // The order of a former version has none.
+        let of_address = || {
+            let at = quote.shipping.pick_up.as_ref();
+            let at = at.map_or(to, |place| &place.address);
+            Some(Jurisdiction::of_address(at.country.parse().ok()?, at.region.as_deref()))
+        };
+        let way = order.priced.way_to_pay();
         Self {
+            is_billed: matches!(way, WayToPay::Invoice | WayToPay::CashOnDelivery),
+            jurisdiction: order.tax_basis.jurisdiction.clone().or_else(of_address),
+            certificate: order.tax_basis.certificate.clone(),
             billing: order.priced.billing.clone(),
             leaves_vat_area: has_parcel
                 && quote.tax == 0

@@ -1,7 +1,7 @@
 //! Documents as PDF.
 
 use catalog_api::{CatalogClient, color};
-use paper::{HEIGHT, Paper, PaperError, Sheet, Side, Style, WIDTH, write};
+use paper::{Paper, PaperError, Sheet, Side, Style, write};
 
 use super::{
     logos::Logos,
@@ -10,9 +10,8 @@ use super::{
 
 /// Lengths in points.
 const MARGIN: f32 = 50.0;
-const INNER: f32 = WIDTH - 2.0 * MARGIN;
-/// The foot of the page begins here.
-const END: f32 = HEIGHT - MARGIN - 20.0;
+/// The height of the foot of the page.
+const FOOT: f32 = 20.0;
 /// Between two columns or two parts.
 const GAP: f32 = 8.0;
 const PART: f32 = 24.0;
@@ -51,6 +50,10 @@ struct Writer<'a> {
     sheet: Sheet,
     sheets: u32,
     y: f32,
+    /// The width between the margins.
+    inner: f32,
+    /// Where the lower margin begins.
+    bottom: f32,
 }
 
 impl Writer<'_> {
@@ -62,7 +65,7 @@ impl Writer<'_> {
             .collect();
         let heights = blocks.iter().map(|(block, _)| block.height());
         let height = heights.fold(0.0, f32::max);
-        if self.y + height > END {
+        if self.y + height > self.bottom - FOOT {
             self.turn_over();
         }
         for (block, x) in blocks {
@@ -73,12 +76,12 @@ impl Writer<'_> {
 
     fn letterhead(&mut self, logos: &Logos) {
         if let Some(color) = self.shown.color.as_deref().and_then(color::parse) {
-            self.sheet.bar(color, MARGIN, self.y, (INNER, BAR));
+            self.sheet.bar(color, MARGIN, self.y, (self.inner, BAR));
             self.y += BAR + 2.0 * GAP;
         }
         if let Some(logo) = self.shown.logo.as_deref().and_then(|src| logos.get(src)) {
-            let (width, height) = logo.fit(INNER / 2.0, LOGO);
-            let x = MARGIN + INNER - width;
+            let (width, height) = logo.fit(self.inner / 2.0, LOGO);
+            let x = MARGIN + self.inner - width;
             self.sheet.picture(logo, x, self.y, (width, height));
             self.y += height + GAP;
         }
@@ -86,7 +89,7 @@ impl Writer<'_> {
 
     fn rule(&mut self) {
         self.y += 3.0;
-        self.sheet.rule(MARGIN, self.y, INNER);
+        self.sheet.rule(MARGIN, self.y, self.inner);
         self.y += 4.0;
     }
 
@@ -94,16 +97,16 @@ impl Writer<'_> {
     fn turn_over(&mut self) {
         self.sheets += 1;
         let foot = format!("{} \u{b7} {}", self.shown.number, self.sheets);
-        let foot = write(&foot, at_right(SMALL), INNER);
+        let foot = write(&foot, at_right(SMALL), self.inner);
         let mut sheet = std::mem::take(&mut self.sheet);
-        sheet.place(foot, MARGIN, HEIGHT - MARGIN);
-        self.paper.add(sheet);
+        sheet.place(foot, MARGIN, self.bottom);
+        self.paper.add_of_size(sheet, self.shown.paper);
         self.y = MARGIN;
     }
 
     fn item(&mut self, cells: [&str; 6], style: Style) {
         let numbers = NUMBERS.iter().sum::<f32>();
-        let mut x = INNER - numbers;
+        let mut x = self.inner - numbers;
         let mut row = vec![(cells[0], 0.0, x - GAP, style)];
         for (text, width) in cells[1..].iter().zip(NUMBERS) {
             row.push((text, x, width, at_right(style)));
@@ -116,13 +119,17 @@ impl Writer<'_> {
 /// Adds a document to a paper, on sheets of its own.
 pub(super) fn add(paper: &mut Paper, shown: &Shown, logos: &Logos) {
     paper.mark(&shown.number);
-    let half = INNER / 2.0;
+    let (width, height) = shown.paper;
+    let inner = width - 2.0 * MARGIN;
+    let half = inner / 2.0;
     let mut writer = Writer {
         paper,
         shown,
         sheet: Sheet::default(),
         sheets: 0,
         y: MARGIN,
+        inner,
+        bottom: height - MARGIN,
     };
     writer.letterhead(logos);
     let buyer = shown.buyer.join("\n");
@@ -132,9 +139,9 @@ pub(super) fn add(paper: &mut Paper, shown: &Shown, logos: &Logos) {
         (&seller, half, half, at_right(NORMAL)),
     ]);
     writer.y += PART;
-    writer.row(&[(shown.title, 0.0, INNER, TITLE)]);
+    writer.row(&[(shown.title, 0.0, inner, TITLE)]);
     writer.y += GAP;
-    let third = INNER / 3.0;
+    let third = inner / 3.0;
     for facts in shown.facts.chunks(3) {
         let places = || (0_u8..).map(|nth| f32::from(nth) * third);
         let names: Vec<_> = facts
@@ -163,7 +170,7 @@ pub(super) fn add(paper: &mut Paper, shown: &Shown, logos: &Logos) {
         words.quantity,
         words.unit_price,
         discount,
-        words.tax,
+        shown.rate,
         words.net,
     ];
     writer.item(heads, SMALL);
@@ -189,7 +196,7 @@ pub(super) fn add(paper: &mut Paper, shown: &Shown, logos: &Logos) {
             (cells[2], 2.0 * third, third, at_right(style)),
         ]);
     };
-    sums(&mut writer, [words.tax, words.net, words.tax], SMALL);
+    sums(&mut writer, [shown.rate, words.net, words.tax], SMALL);
     for tax in &shown.taxes {
         sums(&mut writer, [&tax.rate, &tax.net, &tax.tax], NORMAL);
     }
@@ -206,18 +213,18 @@ pub(super) fn add(paper: &mut Paper, shown: &Shown, logos: &Logos) {
     }
     if let Some(exemption) = shown.exemption {
         writer.y += GAP;
-        writer.row(&[(exemption, 0.0, INNER, NORMAL)]);
+        writer.row(&[(exemption, 0.0, inner, NORMAL)]);
     }
     if !shown.terms.is_empty() {
         writer.y += PART;
-        writer.row(&[(words.payment, 0.0, INNER, STRONG)]);
+        writer.row(&[(words.payment, 0.0, inner, STRONG)]);
         for line in &shown.terms {
-            writer.row(&[(line, 0.0, INNER, NORMAL)]);
+            writer.row(&[(line, 0.0, inner, NORMAL)]);
         }
     }
     if !shown.notice.is_empty() {
         writer.y += PART;
-        writer.row(&[(&shown.notice, 0.0, INNER, SMALL)]);
+        writer.row(&[(&shown.notice, 0.0, inner, SMALL)]);
     }
     writer.turn_over();
 }

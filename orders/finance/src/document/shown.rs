@@ -4,18 +4,23 @@
 use orders_api::{Address, order_number};
 use orders_pricing::is_in_vat_area;
 use storefront_types::{Money, OrderId};
-use texts::{Formats, zone::Zone};
+use texts::{Formats, country::Profile, zone::Zone};
 use time::OffsetDateTime;
 
 use super::{
     content::{Content, Row, What},
+    look::Look,
     numbers::{Issued, Kind},
-    words::{CommissionWords, Words},
+    words::{CommissionWords, CountryWords, Words},
 };
 
 pub(super) struct Shown {
     pub(super) language: String,
-    pub(super) words: &'static Words,
+    pub(super) words: Words,
+    /// The head of the columns with tax rates.
+    pub(super) rate: &'static str,
+    /// Width and height in points.
+    pub(super) paper: (f32, f32),
     pub(super) title: &'static str,
     pub(super) number: String,
     pub(super) seller: Vec<String>,
@@ -69,15 +74,18 @@ fn postal(to: &Address, content: &Content, formats: &Formats) -> Vec<String> {
 
 impl Shown {
     pub(super) fn new(order: OrderId, issued: &Issued, content: &Content) -> Self {
-        let words = Words::of(&content.language);
-        let formats = Formats::of(&content.language);
+        let look = Look::of(content);
+        let words = look.words;
+        let home = content.seller.country.parse().ok().map(Profile::of);
+        let home = home.filter(|_| content.seller.style.is_some());
+        let formats = Formats::in_country(&content.language, home);
         let zone: Zone = content.time_zone.parse().unwrap_or_default();
         let day = |at: OffsetDateTime| formats.day(zone.local(at));
         let money = |amount| formats.money(Money::new(amount, content.currency));
         let seller = &content.seller;
         let tax_number = match seller.tax_number.as_str() {
             "" => None,
-            number => Some(format!("{}: {number}", words.tax_number)),
+            number => Some(format!("{}: {number}", look.tax_number)),
         };
         let mut facts = vec![
             (words.number, issued.name()),
@@ -126,6 +134,10 @@ impl Shown {
         if *billed_to != issued.address && content.picked_up_in.is_none() {
             let to = postal(&issued.address, content, &formats);
             facts.push((words.delivery_address, to.join(", ")));
+        }
+        if let Some(certificate) = &particulars.certificate {
+            let label = CountryWords::of(&content.language).certificate;
+            facts.push((label, certificate.as_str().to_owned()));
         }
         let is_export = particulars.leaves_vat_area && is_in_vat_area(&seller.country, "");
         if let Some(on_behalf) = &content.on_behalf {
@@ -201,6 +213,8 @@ impl Shown {
             notice: String::new(),
             language: content.language.clone(),
             words,
+            rate: look.rate,
+            paper: look.paper,
         }
     }
 }

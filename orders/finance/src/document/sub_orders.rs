@@ -9,6 +9,7 @@ use storefront_service::{
     jobs::{Job, finish_item, skip_failed},
 };
 use storefront_types::{Currency, SellerId};
+use texts::country::Profile;
 use time::{Date, OffsetDateTime};
 
 use super::{
@@ -16,6 +17,7 @@ use super::{
     numbers::{self, Due, Issued, Kind, Place},
     of_sellers, print,
     shown::Shown,
+    style::Style,
     words::Words,
 };
 
@@ -119,7 +121,11 @@ impl Documents {
         if record.details.tax_number.is_empty() {
             return Ok(Some(record.details.name));
         }
-        while of_sellers::number(&self.sql, seller, &record.details).await? {}
+        // The documents of a shop without a country stay as they were.
+        let shop = self.business.read().await?.profile();
+        let own = record.details.country.map(Profile::of);
+        let style = shop.map(|shop| Style::of(own.unwrap_or(shop)));
+        while of_sellers::number(&self.sql, seller, &record.details, style.clone()).await? {}
         Ok(None)
     }
 

@@ -6,12 +6,14 @@ use fluent_bundle::{FluentBundle, FluentResource};
 use include_dir::{Dir, File, include_dir};
 
 static INVOICE: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/locales/invoice");
+static COUNTRY: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/locales/country");
 static COMMISSION: Dir<'_> = include_dir!("$CARGO_MANIFEST_DIR/locales/commission");
 
 /// Declares a struct with one field for each message: `credit_note` for `credit-note`.
 macro_rules! labels {
     ($(#[$doc:meta])* $name:ident in $folder:ident { $($field:ident,)* }) => {
         $(#[$doc])*
+        #[derive(Clone, Copy)]
         pub(super) struct $name {
             $(pub(super) $field: &'static str,)*
         }
@@ -75,6 +77,31 @@ labels! {
 }
 
 labels! {
+    /// For sellers whose documents are not the VAT invoices of the EU.
+    CountryWords in COUNTRY {
+        receipt,
+        refund_receipt,
+        tax_invoice,
+        corrects_receipt,
+        receipt_date,
+        sales_tax,
+        vat,
+        gst,
+        gst_hst,
+        consumption_tax,
+        tax,
+        rate,
+        tax_id,
+        unit_price,
+        discount,
+        amount,
+        total,
+        fee,
+        certificate,
+    }
+}
+
+labels! {
     /// For the shop's invoices to sellers, in the languages of the dashboard.
     CommissionWords in COMMISSION {
         commission,
@@ -132,6 +159,9 @@ mod tests {
             let words = Words::of(&code);
             assert_ne!(words.invoice, words.credit_note, "{code}");
             assert_eq!(words.total == Words::of("en").total, code == "en", "{code}");
+        }
+        for file in COUNTRY.files() {
+            assert_eq!(CountryWords::read(file).err(), None, "{}", code(file));
         }
         for file in COMMISSION.files() {
             assert_eq!(CommissionWords::read(file).err(), None, "{}", code(file));

@@ -83,7 +83,7 @@ pub(super) async fn show(
     Ok(private(StatusCode::OK, &month))
 }
 
-fn place(document: &Issued) -> Place {
+pub(super) fn place(document: &Issued) -> Place {
     let kind = document.kind.as_str().to_owned();
     (document.taxed_at, kind, document.number)
 }

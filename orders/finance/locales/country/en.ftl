@@ -1,0 +1,20 @@
+# An issued document never changes, so change no text here. Add one, and choose it when a document is issued.
+receipt = Receipt
+refund-receipt = Refund receipt
+tax-invoice = Tax invoice
+corrects-receipt = Refunds receipt
+receipt-date = Receipt date
+sales-tax = Sales tax
+vat = VAT
+gst = GST
+gst-hst = GST/HST
+consumption-tax = Consumption tax
+tax = Tax
+rate = Tax rate
+tax-id = Tax ID
+unit-price = Unit price
+discount = Discount
+amount = Amount
+total = Total
+fee = Payment fee
+certificate = Tax exemption certificate
