@@ -47,6 +47,9 @@ struct LastWrite {
 struct OrderRates {
     #[schema(inline)]
     rates_source: RatesSource,
+    /// The number of the exemption certificate with which the buyer pays no tax.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    tax_certificate: Option<String>,
 }
 
 /// One row of `GET /admin/v1/orders`.
@@ -97,8 +100,12 @@ pub(crate) fn document(order: &OrderAggregate, detail: &OrderDetail) -> Value {
     document["order"] = with_amounts(&detail.order, part.as_ref().unwrap_or(whole));
     let updated_at = order.updated_at();
     extend(&mut document, LastWrite { updated_at });
-    let rates_source = order.rates_source;
-    extend(&mut document, OrderRates { rates_source });
+    let certificate = order.tax_basis.certificate.as_ref();
+    let rates = OrderRates {
+        rates_source: order.rates_source,
+        tax_certificate: certificate.map(|number| number.as_str().to_owned()),
+    };
+    extend(&mut document, rates);
     // They belong to the shop, as its notes and tags do.
     if calling_seller().is_none() {
         extend(&mut document, &order.own_fields);

@@ -24,6 +24,10 @@ pub(crate) const EXEMPT: &str = "exempt";
 
 /// The tax category of most goods.
 pub(crate) const STANDARD: &str = "standard";
+
+/// The tax category of delivery, which no product has.
+pub(crate) const SHIPPING: &str = "shipping";
+
 const MAX_DISCOUNTS: usize = 50;
 const MAX_CODES: usize = 10;
 /// The order's memo stores the gift cards that pay.

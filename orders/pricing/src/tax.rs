@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::{
-    cart::{Cart, EXEMPT, Line, Place, STANDARD, ShippingTax, TaxRate},
+    cart::{Cart, EXEMPT, Line, Place, SHIPPING, STANDARD, ShippingTax, TaxRate},
     quote::Tax,
     rates::Rates,
     rounding::{ONE, fraction, spread},
@@ -132,7 +132,7 @@ impl<'a> Taxes<'a> {
             ShippingTax::IfAnyTaxed if rates.iter().all(|ppm| *ppm == 0) => self.add(amount, 0),
             ShippingTax::OwnRate | ShippingTax::LikeGoods | ShippingTax::IfAnyTaxed => {
                 let of_hook = self.of_hook.and_then(Rates::shipping_ppm);
-                let ppm = of_hook.unwrap_or_else(|| self.rate("shipping"));
+                let ppm = of_hook.unwrap_or_else(|| self.rate(SHIPPING));
                 self.add(amount, ppm)
             }
         }

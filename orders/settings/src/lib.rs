@@ -6,6 +6,7 @@ mod assistants;
 mod business;
 mod checkout_settings;
 mod jobs;
+mod local_rates;
 mod presets;
 mod quote_hook;
 mod routes;

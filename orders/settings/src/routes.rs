@@ -11,6 +11,7 @@ mod price_rules;
 mod pricing;
 mod pricing_openapi;
 mod quote_hook;
+mod taxes;
 
 use std::sync::Arc;
 
@@ -30,6 +31,9 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(checkout_settings::show, checkout_settings::change))
         .routes(routes!(quote_hook::show, quote_hook::change))
         .routes(routes!(quote_hook::new_secret))
+        .routes(routes!(taxes::list_local_tax_rates))
+        .routes(routes!(taxes::upload_local_tax_rates, taxes::delete_local_tax_rates))
+        .routes(routes!(taxes::list_tax_categories))
         .routes(routes!(audit::list))
         .routes(routes!(order_limits::list, order_limits::set))
         .merge(pricing_openapi::routes());

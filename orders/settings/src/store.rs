@@ -7,7 +7,7 @@ pub(crate) mod return_days;
 
 use orders_api::{OrderLimit, messages};
 use orders_db::{Connections, DatabaseError, within};
-use orders_pricing::{Setting, same_code};
+use orders_pricing::{Setting, TaxZone, same_code};
 use serde_json::{Value, json};
 use sqlx::Connection;
 use storefront_service::audit::{self, VersionConflict};
@@ -23,6 +23,7 @@ const MARK: &str = "
         union all select version, false from seller_terms
         union all select version, false from checkout_settings
         union all select version, false from quote_hook
+        union all select version, false from local_tax_rates
     ) as versions";
 
 /// Objects of one kind. `orders` keeps all of them in memory: 10,000 discounts take about 10 MB.
@@ -380,6 +381,14 @@ impl SettingStore {
         settings
             .collect::<Result<_, _>>()
             .map_err(|error| sqlx::Error::Decode(error.into()).into())
+    }
+
+    pub(crate) async fn tax_zones(&self) -> Result<Vec<Setting>, DatabaseError> {
+        let read = sqlx::query_scalar::<_, sqlx::types::Json<TaxZone>>(
+            "select value from setting where kind = 'tax'",
+        );
+        let zones = within(read.fetch_all(&self.sql)).await?.into_iter();
+        Ok(zones.map(|zone| Setting::Tax(zone.0)).collect())
     }
 
     /// Returns the limits by SKU, after a SKU. The limit of the whole shop comes first.

@@ -71,6 +71,7 @@ mod rewind;
 mod roles;
 mod running;
 mod rush;
+mod sales_tax;
 mod sandbox;
 mod schemas;
 mod seller_money;

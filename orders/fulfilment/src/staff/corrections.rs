@@ -69,7 +69,7 @@ impl App {
         let is_same_country = from.taxes.country == to.taxes.country;
         let has_moved = from != to || !keeps_postcode;
         let is_by_hook =
-            order.rates_source == RatesSource::Hook && self.checkouts.quotes.hook.is_on();
+            order.rates_source == RatesSource::Hook && order.tax_basis.certificate.is_none() && self.checkouts.quotes.hook.is_on();
         let (field, is_same) = if is_same_country && has_moved && is_by_hook {
             let goods = self.goods_of(context, order).await?;
             let checkouts = self.checkouts.with_context(context.clone());
@@ -106,12 +106,21 @@ impl App {
         if from.taxes.country != to.taxes.country {
             return Ok(false);
         }
+        // So does that of another US state.
+        let state = |place: &DeliveryPlace| place.address.as_ref().unwrap_or(&place.taxes).region.clone();
+        let quote = &order.priced.quote;
+        let has_sales_tax =
+            to.taxes.country.as_str() == "US" && quote.tax > 0 && quote.shipping.pick_up.is_none();
+        if has_sales_tax && state(&from).is_some() && state(&from) != state(&to) {
+            return Ok(false);
+        }
         let stored = self.settings.load().await.map_err(database_failed)?;
-        let settings: Settings = stored.into_iter().collect();
+        let current = self.checkouts.quotes.settings.get().await;
+        let local_rates = current.map(|current| current.local_rates().clone());
+        let settings = Settings::from_iter(stored).with_local_rates(local_rates.unwrap_or_default());
         if !settings.has_regions(to.taxes.country) {
             return Ok(true);
         }
-        let quote = &order.priced.quote;
         let lines = lines(&self.goods_of(context, order).await?);
         let price = |place| {
             let now = OffsetDateTime::now_utc();
@@ -119,6 +128,9 @@ impl App {
             let mut cart = cart.ok()?;
             cart.shipping_method = Some(quote.shipping.method.clone());
             cart.seller_methods = quote.seller_methods();
+            if order.tax_basis.certificate.is_some() {
+                cart.tax_rates.clear();
+            }
             orders_pricing::quote(&cart).ok()
         };
         let same = price(from).zip(price(to)).is_some_and(|(before, after)| {

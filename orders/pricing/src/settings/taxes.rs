@@ -1,6 +1,6 @@
 //! Finds the tax rates of a place by key, so that a quote reads only its own.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use orders_api::PickUpPlace;
 use storefront_types::Country;
@@ -8,7 +8,7 @@ use storefront_types::Country;
 use super::Settings;
 use crate::{
     area,
-    cart::{Cart, DeliveryPlace, Place, STANDARD, TaxRate},
+    cart::{Cart, DeliveryPlace, EXEMPT, Place, SHIPPING, STANDARD, TaxRate},
     local_rates::{LocalRate, LocalRates},
     quote::Quote,
     rates::Rates,
@@ -55,6 +55,21 @@ impl Settings {
 
     pub fn local_rates(&self) -> &LocalRates {
         &self.local_rates
+    }
+
+    /// Returns whether a US state, such as `TX`, has a tax zone.
+    pub fn collects_sales_tax(&self, state: &str) -> bool {
+        let country = HAS_LOCAL_TAX.parse::<Country>();
+        !state.is_empty() && country.is_ok_and(|country| self.zone(country, state).is_some())
+    }
+
+    /// What a product can be: `standard`, `exempt`, and then the categories of all zones.
+    pub fn tax_categories(&self) -> Vec<String> {
+        let zones = self.taxes.values().flat_map(BTreeMap::values);
+        let mut named: BTreeSet<&str> = zones.flat_map(BTreeMap::keys).map(String::as_str).collect();
+        named.retain(|category| ![STANDARD, EXEMPT, SHIPPING].contains(category));
+        let all = [STANDARD, EXEMPT].into_iter().chain(named);
+        all.map(str::to_owned).collect()
     }
 
     fn zone(&self, country: Country, region: &str) -> Option<&Categories> {

@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use super::{MARK, SettingStore, names, return_days};
 use crate::{
     checkout_settings::{self, CheckoutSettingsFields},
+    local_rates::Tables,
     quote_hook::{self, HookEndpoint},
 };
 
@@ -32,6 +33,7 @@ const COPY_OF_NAMES: &str = "price-setting-names";
 /// Older versions do not write these.
 const COPY_OF_HOOK: &str = "price-setting-hook";
 const COPY_OF_CHECKOUT: &str = "price-setting-checkout";
+const COPY_OF_LOCAL_RATES: &str = "price-setting-local-rates";
 
 /// What one read of PostgreSQL, or of the copy, returns.
 struct Loaded {
@@ -41,6 +43,7 @@ struct Loaded {
     /// Not in the copy, because a return needs PostgreSQL anyway.
     return_days: ReturnDays,
     hook: Option<HookEndpoint>,
+    local_rates: Tables,
 }
 
 /// Cheap to clone.
@@ -48,6 +51,8 @@ struct Loaded {
 pub struct CurrentSettings {
     settings: Arc<watch::Sender<Option<Arc<Settings>>>>,
     hook: Arc<RwLock<Option<Arc<HookEndpoint>>>>,
+    /// Those of `settings`. The next load reads only the tables that have changed.
+    local_rates: Arc<RwLock<Tables>>,
     store: SettingStore,
     redis: ConnectionManager,
 }
@@ -57,6 +62,7 @@ impl CurrentSettings {
         Self {
             settings: Arc::new(watch::Sender::new(None)),
             hook: Arc::default(),
+            local_rates: Arc::default(),
             store,
             redis,
         }
@@ -115,13 +121,20 @@ impl CurrentSettings {
         }
     }
 
+    fn known_local_rates(&self) -> Tables {
+        let known = self.local_rates.read();
+        known.unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
     async fn load(&self) -> Result<Loaded, DatabaseError> {
+        let known = self.known_local_rates();
         Ok(Loaded {
             settings: self.store.load().await?,
             names: names::all(&self.store.sql).await?,
             checkout: checkout_settings::read(&self.store.sql).await?.0,
             return_days: return_days::all(&self.store.sql).await?,
             hook: quote_hook::endpoint(&self.store.sql).await?,
+            local_rates: known.refreshed(&self.store.sql).await?,
         })
     }
 
@@ -132,6 +145,7 @@ impl CurrentSettings {
             checkout,
             return_days,
             hook,
+            local_rates,
         } = loaded;
         // First, so that no quote sees the settings without their hook.
         *self.hook.write().unwrap_or_else(PoisonError::into_inner) = hook.map(Arc::new);
@@ -139,12 +153,14 @@ impl CurrentSettings {
         let settings: Settings = named.collect();
         let settings = settings.requiring_payment_method(checkout.requires_payment_method);
         let settings = settings.with_return_days(return_days);
+        let settings = settings.with_local_rates(local_rates.rates());
+        *self.local_rates.write().unwrap_or_else(PoisonError::into_inner) = local_rates;
         self.settings.send_replace(Some(Arc::new(settings)));
     }
 
     /// Redis may have lost its data since the last change.
     async fn restore_copy(&self) {
-        let keys = [COPY, COPY_OF_NAMES, COPY_OF_HOOK, COPY_OF_CHECKOUT];
+        let keys = [COPY, COPY_OF_NAMES, COPY_OF_HOOK, COPY_OF_CHECKOUT, COPY_OF_LOCAL_RATES];
         if self
             .redis
             .clone()
@@ -163,6 +179,7 @@ impl CurrentSettings {
             (COPY_OF_NAMES, serde_json::to_string(&loaded.names)),
             (COPY_OF_CHECKOUT, serde_json::to_string(&loaded.checkout)),
             (COPY_OF_HOOK, serde_json::to_string(&loaded.hook)),
+            (COPY_OF_LOCAL_RATES, serde_json::to_string(&loaded.local_rates)),
         ];
         let copies = copies.map(|(key, copy)| (key, copy.unwrap_or_default()));
         let kept = self.redis.clone().mset::<_, _, ()>(&copies).await;
@@ -173,9 +190,9 @@ impl CurrentSettings {
     async fn read_copy(&mut self) {
         let mut read = redis::cmd("MGET");
         read.arg(COPY).arg(COPY_OF_NAMES).arg(COPY_OF_HOOK);
-        read.arg(COPY_OF_CHECKOUT);
+        read.arg(COPY_OF_CHECKOUT).arg(COPY_OF_LOCAL_RATES);
         let copies = read.query_async(&mut self.redis).await;
-        let [settings, names, hook, checkout]: [Option<String>; 4] = copies.unwrap_or_default();
+        let [settings, names, hook, checkout, local_rates]: [Option<String>; 5] = copies.unwrap_or_default();
         if let Some(settings) = parsed(settings) {
             tracing::info!("PostgreSQL does not answer; using Redis's copy of the price settings");
             self.replace(Loaded {
@@ -184,6 +201,7 @@ impl CurrentSettings {
                 checkout: parsed(checkout).unwrap_or_default(),
                 return_days: ReturnDays::new(),
                 hook: parsed(hook),
+                local_rates: parsed(local_rates).unwrap_or_default(),
             });
         }
     }
