@@ -1,4 +1,4 @@
-//! Streams the accounting export of a month from `orders`: a CSV file, or all invoices as one PDF.
+//! Streams the accounting exports from `orders`: a month as CSV or as one PDF, and the tax report.
 
 use std::sync::Arc;
 
@@ -24,19 +24,24 @@ use crate::{
 
 pub(crate) const TABLE: &str = "/accounting.csv";
 pub(crate) const INVOICES: &str = "/accounting.pdf";
+pub(crate) const TAX: &str = "/accounting/tax.csv";
 
 #[derive(Deserialize)]
 pub(crate) struct Choice {
     #[serde(default)]
     month: String,
+    #[serde(default)]
+    from: String,
+    #[serde(default)]
+    to: String,
 }
 
-/// Sends [`TABLE`] or [`INVOICES`].
+/// Sends [`TABLE`], [`INVOICES`] or [`TAX`].
 pub(crate) async fn file(
     State(services): State<Arc<Services>>,
     Context(context): Context,
     matched: MatchedPath,
-    Query(Choice { month }): Query<Choice>,
+    Query(Choice { month, from, to }): Query<Choice>,
     headers: HeaderMap,
 ) -> Response {
     let staff = match session::staff(&services, &context, &headers).await {
@@ -55,21 +60,23 @@ pub(crate) async fn file(
                 "accounting/table?month={query}&language={}",
                 language(&headers)
             ),
-            "accounting-{}.csv",
+            format!("accounting-{month}.csv"),
+        ),
+        TAX => (
+            format!(
+                "accounting/tax/table?from={}&to={}&language={}",
+                utf8_percent_encode(&from, NON_ALPHANUMERIC),
+                utf8_percent_encode(&to, NON_ALPHANUMERIC),
+                language(&headers)
+            ),
+            format!("tax-{from}-to-{to}.csv"),
         ),
         _ => (
             format!("accounting/invoices?month={query}"),
-            "invoices-{}.pdf",
+            format!("invoices-{month}.pdf"),
         ),
     };
-    attachment(
-        &services,
-        &context,
-        &staff.token,
-        &path,
-        &name.replace("{}", &month),
-    )
-    .await
+    attachment(&services, &context, &staff.token, &path, &name).await
 }
 
 /// Sends a file of a service to be saved under a name, or shows why there is none.

@@ -5,6 +5,7 @@ mod drafts;
 mod imported_stock;
 mod redirects;
 mod result;
+mod sales_tax;
 mod shopify;
 mod tracking;
 mod upload;
@@ -225,6 +226,9 @@ async fn execute(
         let (uploaded, back) = if let Some(kind) = Kind::of(path) {
             let report = sender.preview_export(kind, request).await;
             (report, Some(SHOPIFY.to_owned()))
+        } else if path.starts_with(sales_tax::LOCAL_RATES) {
+            let next = sender.upload_local_rates(path, request).await;
+            (next, Some(crate::pages::routes::TAXES.to_owned()))
         } else if path == redirects::PATH {
             let report = sender.import_redirects(request).await;
             (report, Some(crate::pages::routes::REDIRECTS.to_owned()))
@@ -465,6 +469,9 @@ impl Sender<'_> {
     async fn complete(&self, path: &str, form: &Form, content: &mut Value) -> Result<(), Refused> {
         self.look_up(path, form, content).await?;
         crate::states::narrow(form, content).map_err(|wrong| unreadable(&[wrong]))?;
+        if path == "taxes" {
+            sales_tax::add_state(form, content);
+        }
         if let Some(list) = form
             .get("_some")
             .filter(|list| content[*list].as_array().is_some_and(Vec::is_empty))

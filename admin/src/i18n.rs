@@ -23,7 +23,7 @@ macro_rules! areas {
 
 areas! {
     "common", "country", "customers", "deliveries", "discounts", "drafts", "fields", "home", "import", "labels", "ledger", "messages", "operations", "orders",
-    "problems", "products", "redirects", "refusals", "sales", "scripts", "sellers", "settings", "shopify", "staff", "stock", "theme",
+    "problems", "products", "redirects", "refusals", "sales", "scripts", "sellers", "settings", "shopify", "staff", "stock", "taxes", "theme",
 }
 
 type Bundle = FluentBundle<FluentResource>;

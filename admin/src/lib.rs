@@ -142,6 +142,7 @@ fn routes() -> Router<Arc<Services>> {
         .route("/newsletter.csv", get(newsletter::subscribers))
         .route(accounting::TABLE, get(accounting::file))
         .route(accounting::INVOICES, get(accounting::file))
+        .route(accounting::TAX, get(accounting::file))
         .route(ledger::BANK_FILE, get(ledger::bank_file))
         .route(ledger::OF_MONTH, get(ledger::of_month))
         .route(ledger::INCOME, get(ledger::income))

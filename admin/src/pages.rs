@@ -84,6 +84,7 @@ pub(crate) async fn show_with(
     let default_period = match page.path {
         routes::ACCOUNTING => period::last_month(reader.now().await),
         routes::BALANCE => period::this_month(reader.now().await),
+        routes::TAX_REPORT => period::days_of_month(reader.now().await),
         routes::SALES => period::last_weeks(reader.now().await),
         _ => Vec::new(),
     };

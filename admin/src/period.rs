@@ -20,6 +20,12 @@ pub(crate) fn this_month(now: OffsetDateTime) -> Choice {
     vec![("month", month)]
 }
 
+/// This month as both ends of a period.
+pub(crate) fn days_of_month(now: OffsetDateTime) -> Choice {
+    let ends = |(_, month): (&str, String)| [("from", month.clone()), ("to", month)];
+    this_month(now).into_iter().flat_map(ends).collect()
+}
+
 /// The year of the sellers' income that the owner reports next. The last one is due on 31 January.
 pub(crate) fn report_year(now: OffsetDateTime) -> i32 {
     now.year() - i32::from(now.month() == Month::January)

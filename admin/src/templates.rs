@@ -49,7 +49,7 @@ templates! {
     "account.html", "own_invitation.html", "merchant_notifications.html",
     "search.html", "secret.html", "seller.html", "seller_macros.html", "sellers.html",
     "settings.html", "setup.html", "shop.html", "sign_in.html", "sign_ins.html", "sign_up.html", "staff.html",
-    "stock.html", "stocks.html", "sub_orders.html", "tax.html", "taxes.html", "tracking.html",
+    "stock.html", "stocks.html", "sub_orders.html", "tax.html", "tax_report.html", "tax_state.html", "taxes.html", "tracking.html",
     "undelivered.html", "variant_details.html", "waiting.html", "webhook.html", "webhooks.html",
 }
 

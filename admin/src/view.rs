@@ -208,6 +208,17 @@ pub(crate) fn environment() -> Environment<'static> {
     pages.add_filter("country", |code: String| {
         formats().country(&code).to_owned()
     });
+    pages.add_function("regions_of", |country: &str| {
+        Value::from(Serde(texts::region::list(
+            country,
+            Language::current().tag(),
+        )))
+    });
+    pages.add_filter("region_name", |code: &str, country: &str| {
+        let regions = texts::region::list(country, Language::current().tag());
+        let found = regions.into_iter().find(|(known, _)| *known == code);
+        found.map_or_else(|| code.to_owned(), |(_, name)| name.to_owned())
+    });
     pages.add_filter("address_lines", |address: Serde<Address>| {
         address.postal().lines(&formats())
     });

@@ -202,7 +202,6 @@ order-send-money-back = Geld zurückzahlen
 order-ready = Abholbereit
 order-return-requested = Retoure angemeldet
 order-packing-slip = Lieferschein
-order-invoice = Rechnung
 order-credit-note = Gutschrift { $count }
 order-placed-on = Bestellt am { $time }
 order-next-order-to-ship = Nächste offene Bestellung

@@ -202,7 +202,6 @@ order-send-money-back = Refund owed
 order-ready = Ready
 order-return-requested = Return requested
 order-packing-slip = Packing slip
-order-invoice = Invoice
 order-credit-note = Credit note { $count }
 order-placed-on = Placed on { $time }
 order-next-order-to-ship = Next order to ship

@@ -43,6 +43,7 @@ pub(crate) const ORDERS: &str = "/orders";
 
 /// Pages that show a period. Without a choice, they show the last one.
 pub(crate) const ACCOUNTING: &str = "/accounting";
+pub(crate) const TAX_REPORT: &str = "/accounting/tax";
 pub(crate) const SALES: &str = "/sales";
 pub(crate) const BALANCE: &str = "/balances/{id}";
 
@@ -63,6 +64,7 @@ pub(crate) const GUESTS: &str = "/customers/guests";
 /// The forms for Shopify's exports of customers and orders.
 pub(crate) const SHOPIFY: &str = "/customers/import";
 
+pub(crate) const TAXES: &str = "/settings/taxes";
 pub(crate) const REDIRECTS: &str = "/settings/redirects";
 
 /// Pages that say what discounts do, and that edit one.
@@ -79,6 +81,7 @@ pub(crate) const ABOUT_SELLERS: [(&str, &str); 2] = [SELLERS, LATE_SUB_ORDERS];
 pub(crate) const OWN_SELLER: (&str, &str) = ("own_record", "sellers?limit=1");
 const MARKETS: (&str, &str) = ("markets", "markets?limit=200");
 const CHECKOUT: (&str, &str) = ("checkout", "checkout-settings");
+const LOCAL_RATES: (&str, &str) = ("local", "local-tax-rates");
 const MAIL_SERVER: (&str, &str) = ("mail_server", "mail-server");
 const CATEGORIES: (&str, &str) = ("categories", "categories");
 const CARD_TOTALS: (&str, &str) = ("card_totals", "gift-card-totals");
@@ -270,6 +273,7 @@ pub(crate) const ALL: &[Page] = &[
             KNOWN,
             SELLERS,
             ("business", "business"),
+            ("tax_categories", "tax-categories"),
             ("changes", "audit?object=product:{id}&limit=10"),
         ],
     ),
@@ -399,6 +403,12 @@ pub(crate) const ALL: &[Page] = &[
         &[CARD_TOTALS],
     ),
     page(
+        TAX_REPORT,
+        "tax_report.html",
+        Some("accounting/tax?from={from}&to={to}"),
+        &[],
+    ),
+    page(
         SALES,
         "sales.html",
         Some("sales?from={from}&to={to}&by={by}"),
@@ -506,10 +516,10 @@ pub(crate) const ALL: &[Page] = &[
         &[],
     ),
     page(
-        "/settings/taxes",
+        TAXES,
         "taxes.html",
-        Some("taxes?limit=200"),
-        &[],
+        Some("taxes?limit=100&{query}"),
+        &[LOCAL_RATES],
     ),
     page(
         "/settings/quote-hook",
@@ -517,8 +527,13 @@ pub(crate) const ALL: &[Page] = &[
         Some("quote-hook"),
         &[],
     ),
-    page("/settings/taxes/new", "tax.html", None, &[]),
-    page("/settings/taxes/{id}", "tax.html", Some("taxes/{id}"), &[]),
+    page("/settings/taxes/new", "tax.html", None, &[MARKETS]),
+    page(
+        "/settings/taxes/{id}",
+        "tax.html",
+        Some("taxes/{id}"),
+        &[MARKETS, LOCAL_RATES],
+    ),
     page(
         "/settings/shipping",
         "methods.html",

@@ -45,4 +45,5 @@ mod shop;
 mod shopify_files;
 mod stock_files;
 mod sub_orders;
+mod taxes;
 mod texts;

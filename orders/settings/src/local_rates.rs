@@ -138,7 +138,13 @@ pub(crate) async fn delete(sql: &Connections, state: &str) -> Result<bool, Datab
         };
         let version: i64 = row.try_get("version")?;
         let logged = LocalTaxRates::of(&row)?.logged();
-        audit::record_change(&mut transaction, (KIND, state), Some((version, &logged)), None).await?;
+        audit::record_change(
+            &mut transaction,
+            (KIND, state),
+            Some((version, &logged)),
+            None,
+        )
+        .await?;
         transaction.commit().await?;
         Ok(true)
     })

@@ -32,7 +32,10 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(quote_hook::show, quote_hook::change))
         .routes(routes!(quote_hook::new_secret))
         .routes(routes!(taxes::list_local_tax_rates))
-        .routes(routes!(taxes::upload_local_tax_rates, taxes::delete_local_tax_rates))
+        .routes(routes!(
+            taxes::upload_local_tax_rates,
+            taxes::delete_local_tax_rates
+        ))
         .routes(routes!(taxes::list_tax_categories))
         .routes(routes!(audit::list))
         .routes(routes!(order_limits::list, order_limits::set))

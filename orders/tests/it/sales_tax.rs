@@ -81,7 +81,8 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
     let as_issued = document(staff, &earlier, "invoice").await.text;
     assert!(as_issued.contains("<h1>Invoice</h1>"), "{as_issued}");
 
-    let business = json!({"country": "US", "time_zone": "America/Chicago", "tax_number": "12-3456789"});
+    let business =
+        json!({"country": "US", "time_zone": "America/Chicago", "tax_number": "12-3456789"});
     edit(staff, "business", business).await.expect(200);
     let paid = json!({"currency": "USD", "rates": [{"price": 800}]});
     edit(staff, "shipping/standard", paid).await.expect(200);
@@ -89,7 +90,10 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
     let store = json!({"id": "store", "rates": [{"price": 0}], "pick_up": place});
     add_setting(&orders, "shipping", &store).await;
     let austin = "TX,78701,AUSTIN,0.082500\n";
-    upload(staff, "TX", austin).await.expect(400).has("register");
+    upload(staff, "TX", austin)
+        .await
+        .expect(400)
+        .has("register");
     register(&orders, "TX", json!({"standard": 62_500})).await;
     register(&orders, "OH", json!({"standard": 62_500})).await;
     register(&orders, "PA", json!({"standard": 60_000, "clothing": 0})).await;
@@ -99,7 +103,10 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
     upload(staff, "TX", wrong).await.expect(400).has("row 3");
     orders.run_job("settings").await;
     let categories = staff.read("tax-categories").await;
-    assert_eq!(categories["categories"], json!(["standard", "exempt", "clothing"]));
+    assert_eq!(
+        categories["categories"],
+        json!(["standard", "exempt", "clothing"])
+    );
 
     for (state, zip, line, expected) in [
         ("TX", "78701", ("LAMP", 5), 891),
@@ -113,11 +120,17 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
         assert_eq!(tax, expected, "{line:?} to {state} {zip}");
     }
     for (state, zip) in [("OR", "78701"), ("", "78701"), ("TX", "ABC")] {
-        price(staff, parcel(state, zip, &[("LAMP", 1)])).await.expect(400);
+        price(staff, parcel(state, zip, &[("LAMP", 1)]))
+            .await
+            .expect(400);
     }
 
     let lamp = [("LAMP", 1)];
-    let mixed = sell(staff, parcel("TX", "78701-1234", &[("LAMP", 2), ("SEEDS", 1)])).await;
+    let mixed = sell(
+        staff,
+        parcel("TX", "78701-1234", &[("LAMP", 2), ("SEEDS", 1)]),
+    )
+    .await;
     let dallas = sell(staff, parcel("TX", "75201", &lamp)).await;
     let oregon = sell(staff, parcel("OR", "97201", &lamp)).await;
     sell(staff, parcel("PA", "19103", &[("SHIRT", 1)])).await;
@@ -135,10 +148,14 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
 
     // Ohio has the same rate, but another tax office.
     let moved = json!({"delivery_address": address("OH", "43215")});
-    edit(staff, &format!("orders/{dallas}"), moved).await.expect(400);
+    edit(staff, &format!("orders/{dallas}"), moved)
+        .await
+        .expect(400);
 
     // A refund keeps the rate and the jurisdiction of its sale.
-    upload(staff, "TX", "TX,78701,TRAVIS,7%\n").await.expect(200);
+    upload(staff, "TX", "TX,78701,TRAVIS,7%\n")
+        .await
+        .expect(200);
     orders.run_job("settings").await;
     assert_eq!(tax(staff, parcel("TX", "78701", &lamp)).await, 196);
     let one_lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1}]});
@@ -183,9 +200,8 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
     assert_eq!(report["totals"][0]["tax"]["amount"], tax_of_documents);
 
     // It is still December in Texas.
-    let new_years_eve = format!(
-        "update document set taxed_at = '2021-01-01 04:57+00' where order_id = '{dallas}'"
-    );
+    let new_years_eve =
+        format!("update document set taxed_at = '2021-01-01 04:57+00' where order_id = '{dallas}'");
     running.execute(&new_years_eve).await;
     let december = staff.read("accounting/tax?from=2020-12&to=2020-12").await;
     assert_eq!(december["totals"][0]["tax"]["amount"], 175);
@@ -231,7 +247,8 @@ async fn the_local_rates_of_a_whole_country_need_no_postgresql() {
         (status == 200).then_some(quote)
     })
     .await;
-    let accepted = json!({"quote_id": quote["quote_id"], "delivery_address": to["delivery_address"]});
+    let accepted =
+        json!({"quote_id": quote["quote_id"], "delivery_address": to["delivery_address"]});
     let order = shopper.checkout(accepted).await.expect(202).json();
     assert_eq!(order["tax"]["amount"], 165);
 }

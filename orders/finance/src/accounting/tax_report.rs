@@ -273,8 +273,18 @@ mod tests {
         for document in [
             document(Kind::Invoice, london, &both, shipping),
             document(Kind::CreditNote, london, &[(50_000, 1_000, 50)], json!({})),
-            document(Kind::Invoice, ("FR", "Paris"), &[(200_000, 100, 20)], json!({"picked_up_in": "GB"})),
-            document(Kind::Invoice, ("US", "Oregon"), &[(0, 7_000, 0)], json!({"for_gift_cards": 5_000})),
+            document(
+                Kind::Invoice,
+                ("FR", "Paris"),
+                &[(200_000, 100, 20)],
+                json!({"picked_up_in": "GB"}),
+            ),
+            document(
+                Kind::Invoice,
+                ("US", "Oregon"),
+                &[(0, 7_000, 0)],
+                json!({"for_gift_cards": 5_000}),
+            ),
             document(Kind::Invoice, ("US", "OR"), &[(82_500, 400, 33)], formula),
         ] {
             report.add(&document);

@@ -180,7 +180,9 @@ impl SellerMonth {
             commission: Some(CommissionOf {
                 seller: self.seller.clone(),
                 tax_number: to.tax_number.clone(),
-                is_reverse_charge: is_abroad && is_in_vat_area(&known.country, "") && taxes.iter().any(|taxed| taxed.ppm == 0),
+                is_reverse_charge: is_abroad
+                    && is_in_vat_area(&known.country, "")
+                    && taxes.iter().any(|taxed| taxed.ppm == 0),
             }),
             taxes,
         };

@@ -111,15 +111,32 @@ mod tests {
             (None, "en", "Invoice, Tax, Net unit price, Tax number"),
             (Some("US"), "en", "Receipt, Sales tax, Unit price, EIN"),
             (Some("US"), "it", "Receipt, Sales tax, Unit price, EIN"),
-            (Some("CA"), "fr-CA", "Reçu, TPS/TVH, Prix unitaire, GST/HST number"),
-            (Some("GB"), "en-GB", "Invoice, VAT, Net unit price, VAT number"),
+            (
+                Some("CA"),
+                "fr-CA",
+                "Reçu, TPS/TVH, Prix unitaire, GST/HST number",
+            ),
+            (
+                Some("GB"),
+                "en-GB",
+                "Invoice, VAT, Net unit price, VAT number",
+            ),
             (Some("AU"), "en", "Tax invoice, GST, Net unit price, ABN"),
             (Some("IN"), "hi", "Tax invoice, GST, Net unit price, GSTIN"),
-            (Some("DE"), "de", "Rechnung, Steuer, Einzelpreis netto, Steuernummer"),
+            (
+                Some("DE"),
+                "de",
+                "Rechnung, Steuer, Einzelpreis netto, Steuernummer",
+            ),
         ] {
             let look = look(country, language, false);
             let words = look.words;
-            let labels = [words.invoice, words.tax, words.unit_price, look.tax_number.as_str()];
+            let labels = [
+                words.invoice,
+                words.tax,
+                words.unit_price,
+                look.tax_number.as_str(),
+            ];
             assert_eq!(labels.join(", "), expected);
             let is_letter = matches!(country, Some("US" | "CA"));
             assert_eq!(look.paper == paper::LETTER, is_letter, "{country:?}");

@@ -50,7 +50,10 @@ impl Particulars {
         let of_address = || {
             let at = quote.shipping.pick_up.as_ref();
             let at = at.map_or(to, |place| &place.address);
-            Some(Jurisdiction::of_address(at.country.parse().ok()?, at.region.as_deref()))
+            Some(Jurisdiction::of_address(
+                at.country.parse().ok()?,
+                at.region.as_deref(),
+            ))
         };
         let way = order.priced.way_to_pay();
         Self {

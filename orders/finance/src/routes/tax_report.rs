@@ -87,7 +87,9 @@ impl App {
         let count: u64 = totals.iter().map(|sum| sum.orders + sum.credit_notes).sum();
         if count > most as u64 {
             let reason = messages::tax_report_too_large(messages::Grouped(most));
-            return Err(Problem::new(ProblemType::InvalidRequest).detail(reason).into());
+            return Err(Problem::new(ProblemType::InvalidRequest)
+                .detail(reason)
+                .into());
         }
         Ok(Period {
             first_day: first.first_day(),

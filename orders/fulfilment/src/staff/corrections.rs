@@ -68,8 +68,9 @@ impl App {
         let to = place_of(self, address).await?;
         let is_same_country = from.taxes.country == to.taxes.country;
         let has_moved = from != to || !keeps_postcode;
-        let is_by_hook =
-            order.rates_source == RatesSource::Hook && order.tax_basis.certificate.is_none() && self.checkouts.quotes.hook.is_on();
+        let is_by_hook = order.rates_source == RatesSource::Hook
+            && order.tax_basis.certificate.is_none()
+            && self.checkouts.quotes.hook.is_on();
         let (field, is_same) = if is_same_country && has_moved && is_by_hook {
             let goods = self.goods_of(context, order).await?;
             let checkouts = self.checkouts.with_context(context.clone());
@@ -107,7 +108,14 @@ impl App {
             return Ok(false);
         }
         // So does that of another US state.
-        let state = |place: &DeliveryPlace| place.address.as_ref().unwrap_or(&place.taxes).region.clone();
+        let state = |place: &DeliveryPlace| {
+            place
+                .address
+                .as_ref()
+                .unwrap_or(&place.taxes)
+                .region
+                .clone()
+        };
         let quote = &order.priced.quote;
         let has_sales_tax =
             to.taxes.country.as_str() == "US" && quote.tax > 0 && quote.shipping.pick_up.is_none();
@@ -117,7 +125,8 @@ impl App {
         let stored = self.settings.load().await.map_err(database_failed)?;
         let current = self.checkouts.quotes.settings.get().await;
         let local_rates = current.map(|current| current.local_rates().clone());
-        let settings = Settings::from_iter(stored).with_local_rates(local_rates.unwrap_or_default());
+        let settings =
+            Settings::from_iter(stored).with_local_rates(local_rates.unwrap_or_default());
         if !settings.has_regions(to.taxes.country) {
             return Ok(true);
         }

@@ -66,7 +66,8 @@ impl Settings {
     /// What a product can be: `standard`, `exempt`, and then the categories of all zones.
     pub fn tax_categories(&self) -> Vec<String> {
         let zones = self.taxes.values().flat_map(BTreeMap::values);
-        let mut named: BTreeSet<&str> = zones.flat_map(BTreeMap::keys).map(String::as_str).collect();
+        let mut named: BTreeSet<&str> =
+            zones.flat_map(BTreeMap::keys).map(String::as_str).collect();
         named.retain(|category| ![STANDARD, EXEMPT, SHIPPING].contains(category));
         let all = [STANDARD, EXEMPT].into_iter().chain(named);
         all.map(str::to_owned).collect()

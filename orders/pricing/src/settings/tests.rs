@@ -497,17 +497,23 @@ fn without_a_market_or_a_method_nothing_can_be_delivered() {
 fn a_local_rate_keeps_the_exemptions_of_its_state() {
     use crate::{LocalRate, LocalRates, LocalTable, Rates};
 
-    let zone = |country: &str, region: &str, rates: serde_json::Value| {
-        json!({"kind": "tax", "value": {"id": format!("{country}-{region}"), "country": country, "region": region, "rates": rates}})
-    };
+    let zone = |country: &str, region: &str, rates: serde_json::Value| json!({"kind": "tax", "value": {"id": format!("{country}-{region}"), "country": country, "region": region, "rates": rates}});
     let table = |zips: &[&str]| {
         let rate = |zip: &&str| ((*zip).to_owned(), LocalRate::new(70_000, "TOWN".to_owned()));
         std::sync::Arc::new(zips.iter().map(rate).collect::<LocalTable>())
     };
     let settings = settings(json!([
-        zone("US", "PA", json!({"standard": 60_000, "clothing": 0, "food": 10_000, "toys": 60_000})),
+        zone(
+            "US",
+            "PA",
+            json!({"standard": 60_000, "clothing": 0, "food": 10_000, "toys": 60_000})
+        ),
         zone("US", "191", json!({"standard": 80_000})),
-        zone("US", "15222", json!({"standard": 90_000, "clothing": 20_000})),
+        zone(
+            "US",
+            "15222",
+            json!({"standard": 90_000, "clothing": 20_000})
+        ),
         zone("IT", "SO", json!({"standard": 220_000, "food": 100_000})),
     ]));
     let settings = settings.with_local_rates(LocalRates::from([
@@ -519,7 +525,14 @@ fn a_local_rate_keeps_the_exemptions_of_its_state() {
         ("US", "PA", "19103", "standard", 80_000, Some("191")),
         ("US", "PA", "19103", "clothing", 0, Some("191")),
         ("US", "PA", "19111", "standard", 70_000, Some("TOWN")),
-        ("US", "Pennsylvania", "15201-1234", "clothing", 0, Some("TOWN")),
+        (
+            "US",
+            "Pennsylvania",
+            "15201-1234",
+            "clothing",
+            0,
+            Some("TOWN"),
+        ),
         ("US", "PA", "15201", "food", 10_000, Some("TOWN")),
         ("US", "PA", "15201", "toys", 70_000, Some("TOWN")),
         ("US", "PA", "15222", "standard", 90_000, Some("15222")),
@@ -527,17 +540,31 @@ fn a_local_rate_keeps_the_exemptions_of_its_state() {
         ("US", "NJ", "07030", "standard", 0, None),
         ("IT", "SO", "23041", "food", 0, Some("23041")),
     ] {
-        let place = settings.place(country.parse().unwrap(), Some(region.to_owned()), postal_code);
+        let place = settings.place(
+            country.parse().unwrap(),
+            Some(region.to_owned()),
+            postal_code,
+        );
         let line = Line {
             tax_category: category.to_owned(),
             ..lamp()
         };
-        let cart = settings.cart(CHRISTMAS, Currency::USD, Some(place), vec![line], Vec::new());
+        let cart = settings.cart(
+            CHRISTMAS,
+            Currency::USD,
+            Some(place),
+            vec![line],
+            Vec::new(),
+        );
         let cart = cart.unwrap();
         assert!(cart.tax_rates.len() <= 4, "{:?}", cart.tax_rates);
         let quote = quote(&cart).unwrap();
         assert_eq!(quote.lines[0].tax_ppm, ppm, "{category} to {postal_code}");
         let jurisdiction = settings.jurisdiction(&cart, &Rates::default(), &quote);
-        assert_eq!(jurisdiction.unwrap().local.as_deref(), local, "{postal_code}");
+        assert_eq!(
+            jurisdiction.unwrap().local.as_deref(),
+            local,
+            "{postal_code}"
+        );
     }
 }

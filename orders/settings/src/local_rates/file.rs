@@ -69,8 +69,8 @@ fn zip_code(text: &str, state: &str) -> Option<String> {
     let digits = text.trim_matches(['=', '"', '\'']);
     let digits = digits.strip_suffix(".0").unwrap_or(digits);
     let shortest = if LEADING_ZEROS.contains(&state) { 3 } else { 5 };
-    let is_zip = (shortest..=5).contains(&digits.len())
-        && digits.bytes().all(|byte| byte.is_ascii_digit());
+    let is_zip =
+        (shortest..=5).contains(&digits.len()) && digits.bytes().all(|byte| byte.is_ascii_digit());
     is_zip.then(|| format!("{digits:0>5}"))
 }
 

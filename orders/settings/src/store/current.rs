@@ -154,13 +154,22 @@ impl CurrentSettings {
         let settings = settings.requiring_payment_method(checkout.requires_payment_method);
         let settings = settings.with_return_days(return_days);
         let settings = settings.with_local_rates(local_rates.rates());
-        *self.local_rates.write().unwrap_or_else(PoisonError::into_inner) = local_rates;
+        *self
+            .local_rates
+            .write()
+            .unwrap_or_else(PoisonError::into_inner) = local_rates;
         self.settings.send_replace(Some(Arc::new(settings)));
     }
 
     /// Redis may have lost its data since the last change.
     async fn restore_copy(&self) {
-        let keys = [COPY, COPY_OF_NAMES, COPY_OF_HOOK, COPY_OF_CHECKOUT, COPY_OF_LOCAL_RATES];
+        let keys = [
+            COPY,
+            COPY_OF_NAMES,
+            COPY_OF_HOOK,
+            COPY_OF_CHECKOUT,
+            COPY_OF_LOCAL_RATES,
+        ];
         if self
             .redis
             .clone()
@@ -179,7 +188,10 @@ impl CurrentSettings {
             (COPY_OF_NAMES, serde_json::to_string(&loaded.names)),
             (COPY_OF_CHECKOUT, serde_json::to_string(&loaded.checkout)),
             (COPY_OF_HOOK, serde_json::to_string(&loaded.hook)),
-            (COPY_OF_LOCAL_RATES, serde_json::to_string(&loaded.local_rates)),
+            (
+                COPY_OF_LOCAL_RATES,
+                serde_json::to_string(&loaded.local_rates),
+            ),
         ];
         let copies = copies.map(|(key, copy)| (key, copy.unwrap_or_default()));
         let kept = self.redis.clone().mset::<_, _, ()>(&copies).await;
@@ -192,7 +204,8 @@ impl CurrentSettings {
         read.arg(COPY).arg(COPY_OF_NAMES).arg(COPY_OF_HOOK);
         read.arg(COPY_OF_CHECKOUT).arg(COPY_OF_LOCAL_RATES);
         let copies = read.query_async(&mut self.redis).await;
-        let [settings, names, hook, checkout, local_rates]: [Option<String>; 5] = copies.unwrap_or_default();
+        let [settings, names, hook, checkout, local_rates]: [Option<String>; 5] =
+            copies.unwrap_or_default();
         if let Some(settings) = parsed(settings) {
             tracing::info!("PostgreSQL does not answer; using Redis's copy of the price settings");
             self.replace(Loaded {
