@@ -5,11 +5,13 @@ mod admin;
 mod block;
 mod brand;
 mod client;
+mod collection;
 pub mod color;
 mod current_brand;
 mod feed_id;
 mod front_end;
 mod image_metadata;
+mod layout;
 mod lookup;
 pub mod messages;
 mod product;
@@ -29,10 +31,12 @@ pub use admin::{
 pub use block::{Block, BlockKind, BlockPart};
 pub use brand::{BrandImages, Branding};
 pub use client::{CatalogClient, ClientError};
+pub use collection::Collection;
 pub use current_brand::CurrentBrand;
 pub use feed_id::{feed_id, named_sku};
 pub use front_end::{FrontEndSettings, parse_origin};
 pub use image_metadata::{IMAGE_SIZES, ImageMetadata, Tone};
+pub use layout::{HomeBlock, HomeBlockKind, Layout, MenuItem, StoredLayout};
 pub use lookup::{AdminCategory, ListedVariant, Named, Names, Tags};
 pub use product::{
     CatalogChange, Category, CategoryFacet, Facets, Good, Goods, GoodsRequest, Image, ListItem,
@@ -66,6 +70,11 @@ pub mod paths {
     /// By id or handle.
     pub const PRODUCT: &str = "/v1/products/{id_or_handle}";
     pub const CATEGORIES: &str = "/v1/categories";
+    pub const COLLECTIONS: &str = "/v1/collections";
+    pub const COLLECTION: &str = "/v1/collections/{handle}";
+    pub const COLLECTION_PRODUCTS: &str = "/v1/collections/{handle}/products";
+    /// [`crate::Layout`].
+    pub const LAYOUT: &str = "/v1/layout";
     pub const RELATED: &str = "/v1/products/{id_or_handle}/related";
     pub const REVIEWS: &str = "/v1/products/{id_or_handle}/reviews";
     /// The review of the shopper who sends the request.
@@ -132,6 +141,10 @@ pub mod paths {
         pub const BATCH: &str = "/admin/v1/products/batch";
         pub const CATEGORIES: &str = "/admin/v1/categories";
         pub const CATEGORY: &str = "/admin/v1/categories/{id}";
+        pub const COLLECTIONS: &str = "/admin/v1/collections";
+        pub const COLLECTION: &str = "/admin/v1/collections/{id}";
+        pub const COLLECTION_PRODUCTS: &str = "/admin/v1/collections/{id}/products";
+        pub const COLLECTION_PICTURES: &str = "/admin/v1/collections/{id}/pictures";
         pub const REDIRECTS: &str = "/admin/v1/redirects";
         pub const REDIRECT: &str = "/admin/v1/redirects/{id}";
         pub const IMPORT_REDIRECTS: &str = "/admin/v1/redirects/import";
@@ -140,6 +153,9 @@ pub mod paths {
         pub const SYNONYMS: &str = "/admin/v1/synonyms/{language}";
         pub const BOOSTS: &str = "/admin/v1/boosts";
         pub const SHOP: &str = "/admin/v1/shop";
+        pub const MENUS: &str = "/admin/v1/shop/menus";
+        pub const HOME_PAGE: &str = "/admin/v1/shop/home-page";
+        pub const PAGES: &str = "/admin/v1/shop/pages";
         pub const BRAND_IMAGES: &str = "/admin/v1/shop/images";
         pub const BRAND_IMAGE: &str = "/admin/v1/shop/images/{kind}";
         pub const THEME: &str = "/admin/v1/shop/theme";

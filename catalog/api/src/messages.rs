@@ -36,6 +36,14 @@ storefront_types::declare_messages! {
     video_url_required() = "add the address of the video";
     invalid_page_name() = "use small letters, digits and hyphens for the name of a page";
     incomplete_page() = "a page needs a title and a text";
+    unfilled_placeholder(text) = "replace or remove the placeholder {text}";
+    invalid_content_handle(max) = "use 1 to {max} small letters from a to z, digits and hyphens";
+    content_handle_taken(handle) = "the handle {handle} is in use; choose another one";
+    menu_target_required() = "choose where the item leads, or add links below it";
+    unknown_collection() = "the shop has no such collection";
+    unknown_collection_category() = "the shop has no such category";
+    too_many_collections(max) =
+        "a shop has at most {max} collections with 1 MiB together; delete one, or shorten their texts";
     source_shopify() = "a product export of Shopify, or a table of products";
     source_product_export(shop) = "a product export of {shop}";
     source_shopify_inventory() = "an inventory export of Shopify";

@@ -40,10 +40,10 @@ pub struct ShopProfile {
     /// One sentence about the shop, for the home page and for search engines.
     #[schema(value_type = BTreeMap<String, String>)]
     pub description: Texts,
-    /// Links in the footer, beside those of every shop.
+    /// The single links of the footer menu.
     #[schema(max_items = 20)]
     pub menu: Vec<MenuLink>,
-    /// What the home page shows below the new products, in this order.
+    /// The blocks of the home page, without its banners, categories and products.
     #[schema(max_items = 20)]
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub blocks: Vec<Block>,

@@ -2,7 +2,7 @@
 
 use axum::extract::State;
 use catalog_api::{messages, paths::admin as paths};
-use catalog_products::response::{Answer, database_error};
+use catalog_products::{collections::folded_tag, response::{Answer, database_error}};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -32,6 +32,8 @@ enum BatchAction {
     Archive,
     /// Adds the tags in `values`.
     Tag,
+    /// Removes the tags in `values`, in any case.
+    Untag,
 }
 
 #[derive(Deserialize, ToSchema)]
@@ -110,6 +112,12 @@ async fn one(
         BatchAction::Archive => json!({"state": "archived"}),
         BatchAction::Tag => {
             json!({"tags": ([&saved.record.tags[..], &batch.values.tags].concat())})
+        }
+        BatchAction::Untag => {
+            let removed: Vec<String> = batch.values.tags.iter().map(|tag| folded_tag(tag)).collect();
+            let mut tags = saved.record.tags.clone();
+            tags.retain(|tag| !removed.contains(&folded_tag(tag)));
+            json!({"tags": tags})
         }
     };
     let title = saved.record.title.clone();

@@ -8,6 +8,7 @@ use axum::{
 };
 use catalog_api::{AdminCategory, ShopProfile, messages, paths::admin as paths};
 use catalog_products::{
+    collections,
     hash::key,
     record::{category_path, slug},
     response::{Answer, OutdatedVersion, database_error},
@@ -192,11 +193,15 @@ pub(crate) async fn change(
     shop.categories
         .extend(names.map(|names| (slug.clone(), names)));
     shop.category_order
-        .extend(change.position.map(|position| (slug, position)));
+        .extend(change.position.map(|position| (slug.clone(), position)));
     let shop =
         parse(serde_json::to_value(shop).unwrap_or_default()).map_err(ProblemResponse::from)?;
     // This also checks the version that the caller has seen.
     let (_, version) = write(&mut sql, SHOP, &headers, &shop).await?;
+    if slug != before.slug {
+        let followed = collections::move_category(&mut sql, &before.slug, &slug).await;
+        followed.map_err(database_error)?;
+    }
     notify(&mut sql).await.map_err(database_error)?;
     sql.commit().await.map_err(database_error)?;
     Ok(with_etag(

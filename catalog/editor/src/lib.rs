@@ -1,14 +1,18 @@
-//! The admin API that edits products, categories and the shop profile.
+//! The admin API that edits products, categories, collections and the shop's content.
 
 mod batch;
 mod brand_images;
 mod categories;
 mod change;
+mod collections;
+mod content_rules;
 mod copies;
 mod fields;
 mod front_end;
+mod layout;
 mod names;
 mod own_fields;
+mod pages;
 mod redirects;
 mod routes;
 mod seo;

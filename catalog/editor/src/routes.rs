@@ -41,9 +41,9 @@ use crate::{
         answer, check_prices, content, created, find, not_written, patched, product_id, published,
         seen,
     },
-    copies, front_end, names,
+    collections, copies, front_end, layout, names,
     own_fields::{self, ListedProduct, parse_with_own_fields},
-    redirects,
+    pages, redirects,
     seo::Seo,
     shop, theme, variants,
 };
@@ -96,6 +96,10 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(batch::batch))
         .routes(routes!(categories::list, categories::create))
         .routes(routes!(categories::change))
+        .routes(routes!(collections::list_collections, collections::create_collection))
+        .routes(routes!(collections::show_collection, collections::change_collection, collections::delete_collection))
+        .routes(routes!(collections::set_collection_image))
+        .routes(routes!(collections::list_collection_products))
         .routes(routes!(
             redirects::list_redirects,
             redirects::create_redirect
@@ -107,6 +111,9 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         ))
         .routes(routes!(shop::show, shop::change))
         .routes(routes!(shop::add_shop_picture))
+        .routes(routes!(layout::show_menus, layout::replace_menus))
+        .routes(routes!(layout::show_home_page, layout::replace_home_page))
+        .routes(routes!(pages::create_page))
         .routes(routes!(front_end::replace_front_end_key))
         .routes(routes!(brand_images::show))
         .routes(routes!(brand_images::upload, brand_images::remove))

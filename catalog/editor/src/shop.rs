@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, path::PathBuf, sync::Arc};
 use anyhow::Context;
 use axum::{body::Bytes, extract::State, response::Response};
 use catalog_api::{
-    Block, BlockKind, BrandImages, OwnPage, ShopProfile, Texts, UploadedPicture, messages,
+    BlockKind, BrandImages, OwnPage, ShopProfile, Texts, UploadedPicture, messages,
     paths::admin as paths,
 };
 use catalog_images::ImageStore;
@@ -25,17 +25,20 @@ use storefront_service::{
     invalid, merge_patch, parse_object, private,
 };
 use storefront_token::Permission;
-use storefront_types::{FieldError, Message, Problem};
+use storefront_types::Problem;
 use texts::{clean, code};
 use uuid::Uuid;
 
-use crate::front_end::{Origins, OriginsPatch};
+use crate::{
+    content_rules::{Mistakes, clean_line, is_handle, is_language, is_link},
+    front_end::{Origins, OriginsPatch},
+};
 
 /// All pages together. Every edge has them in memory.
-const MAX_BYTES: usize = 1024 * 1024;
+pub(crate) const MAX_BYTES: usize = 1024 * 1024;
 
 const MAX_LANGUAGES: usize = 20;
-const MAX_LINKS: usize = 20;
+pub(crate) const MAX_LINKS: usize = 20;
 /// Names of options and values. Each page of a product looks them up.
 const MAX_OPTION_WORDS: usize = 1_000;
 
@@ -43,9 +46,6 @@ const MAX_PAGES: usize = 50;
 
 /// Every visitor loads the home page, and blocks come with images.
 const MAX_BLOCKS: usize = 20;
-const MAX_PARTS: usize = 6;
-/// Characters of a text in a block. Longer ones have a page of their own.
-const MAX_BLOCK_TEXT: usize = 2_000;
 
 #[derive(Clone, Debug, clap::Args)]
 pub struct SetShopArgs {
@@ -107,9 +107,10 @@ pub(crate) async fn change(
     let (_, current) = read::<ShopProfile>(&mut sql, SHOP)
         .await
         .map_err(database_error)?;
-    let mut document = serde_json::to_value(current).unwrap_or_default();
+    let mut document = serde_json::to_value(&current).unwrap_or_default();
     merge_patch(&mut document, patch);
     let shop = parse(document).map_err(ProblemResponse::from)?;
+    refuse_placeholders(&shop, &current).map_err(ProblemResponse::from)?;
     // This also checks that `current` is the version that the caller has seen.
     let (_, version) = write(&mut sql, SHOP, &headers, &shop).await?;
     let origins = origins.apply(&mut sql, &staff).await?;
@@ -203,107 +204,65 @@ pub async fn set(args: &SetShopArgs) -> anyhow::Result<()> {
 
 /// Removes active content. The problem names every wrong field.
 pub(crate) fn parse(document: Value) -> Result<ShopProfile, Problem> {
-    let (shop, mut wrong) = parse_object::<ShopProfile>(document);
+    let (shop, wrong) = parse_object::<ShopProfile>(document);
+    let mut mistakes = Mistakes(wrong);
     if let Some(mut shop) = shop {
-        clean_names(&mut shop);
-        check(&shop, &mut wrong);
-        clean_pages(&mut shop, &mut wrong);
-        if wrong.is_empty() {
+        check(&mut shop, &mut mistakes);
+        check_pages(&mut shop, &mut mistakes);
+        if mistakes.0.is_empty() {
             if serde_json::to_vec(&shop).is_ok_and(|json| json.len() <= MAX_BYTES) {
                 return Ok(shop);
             }
-            wrong.push(FieldError {
-                name: "pages".to_owned(),
-                reason: messages::pages_too_large(),
-            });
+            mistakes.require(false, "pages", messages::pages_too_large());
         }
     }
-    Err(Problem::invalid_fields(wrong).detail("some fields have wrong values"))
+    Err(Problem::invalid_fields(mistakes.0).detail("some fields have wrong values"))
 }
 
-fn clean_pages(shop: &mut ShopProfile, wrong: &mut Vec<FieldError>) {
-    for (name, page) in &mut shop.pages {
-        for (language, text) in &mut page.text {
+fn check_pages(shop: &mut ShopProfile, mistakes: &mut Mistakes) {
+    let reason = messages::too_many_pages(MAX_PAGES);
+    mistakes.require(shop.pages.len() <= MAX_PAGES, "pages", reason);
+    for (name, OwnPage { title, text }) in &mut shop.pages {
+        let page = format!("pages.{name}");
+        mistakes.require(is_handle(name), &page, messages::invalid_page_name());
+        mistakes.require(
+            !title.is_empty() && !text.is_empty(),
+            &page,
+            messages::incomplete_page(),
+        );
+        mistakes.require(
+            text.keys().all(|language| is_language(language)),
+            &format!("{page}.text"),
+            messages::invalid_page_language(),
+        );
+        mistakes.line(&format!("{page}.title"), title);
+        for (language, text) in text {
             match html::clean(text) {
                 Ok(clean) => *text = clean,
-                Err(error) => wrong.push(FieldError {
-                    name: format!("pages.{name}.text.{language}"),
-                    reason: error.message(),
-                }),
+                Err(error) => {
+                    mistakes.require(false, &format!("{page}.text.{language}"), error.message());
+                }
             }
         }
     }
 }
 
-/// Removes what the writer of a text does not see. `DE` is the language `de`.
-fn clean_names(shop: &mut ShopProfile) {
-    let titles = shop.menu.iter_mut().map(|link| &mut link.title);
-    let titles = titles.chain(shop.pages.values_mut().map(|page| &mut page.title));
-    let texts = [&mut shop.headline, &mut shop.description];
-    let words = shop
-        .categories
-        .values_mut()
-        .chain(shop.options.values_mut());
-    let texts = titles.chain(texts).chain(words);
-    for name in texts.flat_map(|texts| texts.values_mut()) {
-        *name = clean::line(name);
-    }
-    shop.options.retain(|_, names| !names.is_empty());
+/// Also removes what the writer of a text does not see. `DE` is the language `de`.
+fn check(shop: &mut ShopProfile, mistakes: &mut Mistakes) {
     shop.name = clean::line(&shop.name);
+    mistakes.require(is_line(&shop.name), "name", messages::invalid_line(500));
     for code in shop.languages.iter_mut().chain(&mut shop.color) {
         *code = code::fold(code).to_lowercase();
     }
-    shop.blocks.iter_mut().for_each(clean_block);
-}
-
-fn clean_block(block: &mut Block) {
-    let parts = block.parts.iter_mut();
-    let mut titles = vec![&mut block.title];
-    let mut texts = vec![&mut block.text];
-    for part in parts {
-        titles.push(&mut part.title);
-        texts.push(&mut part.text);
-    }
-    for title in titles.into_iter().flat_map(|title| title.values_mut()) {
-        *title = clean::line(title);
-    }
-    for text in texts.into_iter().flat_map(|text| text.values_mut()) {
-        *text = clean::paragraphs(text);
-    }
-}
-
-pub(crate) fn is_language(text: &str) -> bool {
-    text.len() == 2 && text.bytes().all(|byte| byte.is_ascii_lowercase())
-}
-
-fn is_link(text: &str) -> bool {
-    is_line(text)
-        && (text.starts_with("https://") || text.starts_with('/') && !text.starts_with("//"))
-}
-
-fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
-    let mut is = |valid: bool, name: &str, reason: Message| {
-        if !valid {
-            wrong.push(FieldError {
-                name: name.to_owned(),
-                reason,
-            });
-        }
-    };
     let distinct: BTreeSet<&String> = shop.languages.iter().collect();
     let has_languages = (1..=MAX_LANGUAGES).contains(&shop.languages.len())
         && distinct.len() == shop.languages.len();
-    is(is_line(&shop.name), "name", messages::invalid_line(500));
-    is(
+    mistakes.require(
         has_languages && shop.languages.iter().all(|code| is_language(code)),
         "languages",
-        messages::invalid_languages(20),
+        messages::invalid_languages(MAX_LANGUAGES),
     );
-    is(
-        shop.logo.as_deref().is_none_or(is_link),
-        "logo",
-        messages::invalid_link(),
-    );
+    mistakes.link("logo", shop.logo.as_deref());
     let is_color = |text: &str| {
         text.len() == 7
             && text.starts_with('#')
@@ -311,126 +270,48 @@ fn check(shop: &ShopProfile, wrong: &mut Vec<FieldError>) {
                 .bytes()
                 .all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'f'))
     };
-    is(
-        shop.color
-            .as_deref()
-            .is_none_or(|text| text.is_ascii() && is_color(text)),
+    mistakes.require(
+        shop.color.as_deref().is_none_or(is_color),
         "color",
         messages::invalid_color(),
     );
-    is(
-        shop.menu.len() <= MAX_LINKS,
-        "menu",
-        messages::too_many_links(20),
-    );
-    is(
+    shop.options.values_mut().for_each(clean_line);
+    shop.options.retain(|_, names| !names.is_empty());
+    mistakes.require(
         shop.options.len() <= MAX_OPTION_WORDS,
         "options",
         messages::too_many_option_names(messages::Grouped(MAX_OPTION_WORDS)),
     );
-    is(
-        shop.pages.len() <= MAX_PAGES,
-        "pages",
-        messages::too_many_pages(50),
-    );
-    let mut lines: Vec<(String, &Texts)> = vec![
-        ("headline".to_owned(), &shop.headline),
-        ("description".to_owned(), &shop.description),
-    ];
-    for (nth, link) in shop.menu.iter().enumerate() {
-        lines.push((format!("menu[{nth}].title"), &link.title));
-        is(
-            !link.title.is_empty(),
-            &format!("menu[{nth}].title"),
-            messages::text_required(),
-        );
-        is(
-            is_link(&link.link),
-            &format!("menu[{nth}].link"),
-            messages::invalid_link(),
-        );
+    mistakes.line("headline", &mut shop.headline);
+    mistakes.line("description", &mut shop.description);
+    let reason = messages::too_many_links(MAX_LINKS);
+    mistakes.require(shop.menu.len() <= MAX_LINKS, "menu", reason);
+    for (nth, link) in shop.menu.iter_mut().enumerate() {
+        mistakes.title(&format!("menu[{nth}].title"), &mut link.title);
+        mistakes.link(&format!("menu[{nth}].link"), Some(&link.link));
     }
-    is(
-        shop.blocks.len() <= MAX_BLOCKS,
-        "blocks",
-        messages::too_many_blocks(20),
-    );
-    let mut paragraphs: Vec<(String, &Texts)> = Vec::new();
-    for (nth, block) in shop.blocks.iter().enumerate() {
+    let reason = messages::too_many_blocks(MAX_BLOCKS);
+    mistakes.require(shop.blocks.len() <= MAX_BLOCKS, "blocks", reason);
+    for (nth, block) in shop.blocks.iter_mut().enumerate() {
         let name = format!("blocks[{nth}]");
-        lines.push((format!("{name}.title"), &block.title));
-        paragraphs.push((format!("{name}.text"), &block.text));
-        is(
-            block.parts.len() <= MAX_PARTS,
-            &format!("{name}.parts"),
-            messages::too_many_block_items(6),
-        );
-        for (nth, part) in block.parts.iter().enumerate() {
-            let name = format!("{name}.parts[{nth}]");
-            lines.push((format!("{name}.title"), &part.title));
-            paragraphs.push((format!("{name}.text"), &part.text));
-            is(
-                part.image.as_deref().is_none_or(is_link),
-                &format!("{name}.image"),
-                messages::invalid_link(),
-            );
-            is(
-                part.link.as_deref().is_none_or(is_link),
-                &format!("{name}.link"),
-                messages::invalid_link(),
-            );
-            is(
-                part.link.is_none() || !part.title.is_empty(),
-                &format!("{name}.title"),
-                messages::link_title_required(),
-            );
-            is(
-                part.link.is_some() || block.kind != BlockKind::Video,
-                &format!("{name}.link"),
-                messages::video_url_required(),
-            );
-        }
+        mistakes.line(&format!("{name}.title"), &mut block.title);
+        mistakes.paragraphs(&format!("{name}.text"), &mut block.text);
+        mistakes.parts(&name, &mut block.parts, block.kind == BlockKind::Video);
     }
-    for (name, texts) in paragraphs {
-        let is_valid = texts.iter().all(|(language, text)| {
-            is_language(language) && !text.is_empty() && clean::length(text) <= MAX_BLOCK_TEXT
-        });
-        is(is_valid, &name, messages::invalid_translated_text());
+    for (slug, names) in &mut shop.categories {
+        mistakes.line(&format!("categories.{slug}"), names);
     }
-    for (name, OwnPage { title, text }) in &shop.pages {
-        let is_name = !name.is_empty()
-            && name.len() <= 64
-            && name
-                .bytes()
-                .all(|b| matches!(b, b'0'..=b'9' | b'a'..=b'z' | b'-'));
-        is(
-            is_name,
-            &format!("pages.{name}"),
-            messages::invalid_page_name(),
-        );
-        is(
-            !title.is_empty() && !text.is_empty(),
-            &format!("pages.{name}"),
-            messages::incomplete_page(),
-        );
-        is(
-            text.keys().all(|language| is_language(language)),
-            &format!("pages.{name}.text"),
-            messages::invalid_page_language(),
-        );
-        lines.push((format!("pages.{name}.title"), title));
+}
+
+/// `stored` is the profile before the change.
+fn refuse_placeholders(shop: &ShopProfile, stored: &ShopProfile) -> Result<(), Problem> {
+    let mut mistakes = Mistakes::default();
+    let none = Texts::new();
+    for (name, page) in &shop.pages {
+        let before = stored.pages.get(name).map_or(&none, |page| &page.text);
+        mistakes.placeholders(&format!("pages.{name}.text"), name, &page.text, before);
     }
-    lines.extend(
-        shop.categories
-            .iter()
-            .map(|(slug, names)| (format!("categories.{slug}"), names)),
-    );
-    for (name, texts) in lines {
-        let is_valid = texts
-            .iter()
-            .all(|(language, text)| is_language(language) && is_line(text));
-        is(is_valid, &name, messages::invalid_translated_line());
-    }
+    mistakes.finish()
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use storefront_service::{ProblemResponse, StrictJson, database::Pool, merge_patc
 use storefront_types::{FieldError, Problem};
 use texts::clean;
 
-use crate::shop::is_language;
+use crate::content_rules::is_language;
 
 /// Unlike the stored settings, which a later version may extend, a request has no unknown fields.
 #[derive(Default, Deserialize)]

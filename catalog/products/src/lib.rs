@@ -3,6 +3,7 @@
 
 pub mod backorders;
 mod category_slugs;
+pub mod collections;
 pub mod database;
 pub mod extras;
 pub mod hash;
@@ -23,6 +24,7 @@ pub mod sales;
 pub mod seller;
 pub mod settings;
 pub mod shopper;
+pub mod sort;
 pub mod staff_search;
 pub mod store;
 pub mod wakeups;

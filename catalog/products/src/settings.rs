@@ -63,7 +63,7 @@ pub async fn update<T: Serialize + DeserializeOwned + Default + Clone + Send + S
 }
 
 /// Two first changes at the same time would both find no row to lock.
-pub(crate) async fn lock(sql: &mut PgConnection) -> Result<(), sqlx::Error> {
+pub async fn lock(sql: &mut PgConnection) -> Result<(), sqlx::Error> {
     sqlx::query("lock table search_setting in exclusive mode")
         .execute(sql)
         .await

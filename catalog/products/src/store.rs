@@ -39,6 +39,9 @@ pub const BRAND_IMAGES: &str = "brand-images";
 /// The name of the theme's settings in the table `search_setting`.
 pub const THEME: &str = "theme";
 
+/// The name of the menus and the home page in the table `search_setting`.
+pub const LAYOUT: &str = "layout";
+
 /// The name of the origins and the server key of front ends in the table `search_setting`.
 pub const FRONT_END: &str = "front-end";
 
@@ -512,7 +515,7 @@ pub async fn list(
     })
 }
 
-fn list_item(row: &PgRow) -> Result<AdminListItem, sqlx::Error> {
+pub(crate) fn list_item(row: &PgRow) -> Result<AdminListItem, sqlx::Error> {
     let state: String = row.try_get("state")?;
     let owner: Option<&str> = row.try_get("owner")?;
     Ok(AdminListItem {

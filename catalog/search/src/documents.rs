@@ -24,10 +24,10 @@ pub(crate) use facet_values::{FacetValue, FacetValues, category_slug};
 pub(crate) use heads::continues;
 pub(crate) use schema::{
     Analyzers, Fields, IndexedProduct, definition, document, extras, extras_key, redirect, schema,
-    settings, sku_keys,
+    settings, sku_keys, tag_key,
 };
 pub(crate) use segments::pairs;
 pub use snapshot::Snapshot;
-pub(crate) use snapshot::{CONTENT, Columns, CommitState};
+pub(crate) use snapshot::{CONTENT, Columns, CommitState, FIRST_WITH_TAGS};
 pub(crate) use stop_words::is_stop_word;
 pub(crate) use synonyms::check as check_synonym;

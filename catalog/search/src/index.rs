@@ -216,6 +216,8 @@ impl Indexer {
                 || before.state.front_end != snapshot.state.front_end
                 || before.state.price_rules != snapshot.state.price_rules
                 || before.state.business != snapshot.state.business
+                || before.state.layout != snapshot.state.layout
+                || before.state.collections != snapshot.state.collections
                 || before.state.sellers != snapshot.state.sellers
                 || before.state.theme != snapshot.state.theme
         }) {
@@ -363,6 +365,7 @@ impl Indexer {
                     settings.front_end,
                     settings.price_rules,
                 );
+                let new_content = writer.set_content(settings.layout, settings.collections);
                 let new_sellers = writer.set_sellers(sellers);
                 let new_theme = writer.set_theme(settings.theme);
                 let on_sale: HashSet<Uuid> = changes
@@ -392,6 +395,7 @@ impl Indexer {
                     has_repriced && (!is_repricing || committed_at.elapsed() >= LONGEST_WAIT);
                 let is_due = new_settings
                     || new_prices
+                    || new_content
                     || new_sellers
                     || new_theme
                     || commits::is_due(writer.pending, committed_at.elapsed(), since_change);
@@ -486,7 +490,10 @@ impl Indexer {
         let images = settings.brand_images.clone();
         let front_end = settings.front_end.clone();
         let price_rules = settings.price_rules.clone();
+        let layout = settings.layout.clone();
+        let collections = settings.collections.clone();
         self.with(writer, |writer| {
+            writer.set_content(layout, collections);
             Ok(writer.set(synonyms, shop, images, front_end, price_rules))
         })
         .await?;

@@ -10,11 +10,12 @@ use axum::{
     routing::{get, post},
 };
 use catalog_api::{
-    Branding, BrandingWithTheme, CatalogChange, Category, Goods, GoodsRequest, MAX_PRICE_SKUS,
+    Branding, BrandingWithTheme, CatalogChange, Category, Collection, Goods, GoodsRequest, Layout, MAX_PRICE_SKUS,
     PriceQuotes, PricesRequest, ProductDetails, ProductNames, ProductPage, ShopProfile, messages,
     paths,
 };
 use catalog_products::{
+    collections::CollectionFields,
     option_translations,
     response::{LanguageQuery, cacheable_json, moved, not_found},
     store::SHOP,
@@ -25,7 +26,7 @@ use serde::Deserialize;
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field, page_limit,
 };
-use storefront_types::{Problem, ProblemType, Sku};
+use storefront_types::{Page, Problem, ProblemType, Sku};
 use tokio::time::{Instant, timeout, timeout_at};
 use utoipa::{IntoParams, IntoResponses};
 use utoipa_axum::{router::OpenApiRouter, routes};
@@ -70,7 +71,11 @@ pub fn routes() -> OpenApiRouter<Catalog> {
         .routes(routes!(products))
         .routes(routes!(product))
         .routes(routes!(categories))
+        .routes(routes!(collections))
+        .routes(routes!(collection))
+        .routes(routes!(collection_products))
         .routes(routes!(shop))
+        .routes(routes!(layout))
         .routes(routes!(prices))
         .routes(routes!(changes))
         .route(paths::GOODS, post(goods))
@@ -90,6 +95,15 @@ async fn products(
     State(catalog): State<Catalog>,
     headers: HeaderMap,
     StrictQuery(query): StrictQuery<ProductsQuery>,
+) -> Result<Response, ProblemResponse> {
+    search_page(&catalog, &headers, query, None).await
+}
+
+async fn search_page(
+    catalog: &Catalog,
+    headers: &HeaderMap,
+    query: ProductsQuery,
+    collection: Option<CollectionFields>,
 ) -> Result<Response, ProblemResponse> {
     let limit = page_limit(query.limit)?;
     if query
@@ -121,7 +135,8 @@ async fn products(
         tags = format!("{tags} {AVAILABILITY}");
     }
     let found = catalog.search(move |snapshot, stock| {
-        search::products(snapshot, stock, &query, cursor.as_ref(), limit as usize)
+        let collection = collection.as_ref();
+        search::products(snapshot, stock, &query, collection, cursor.as_ref(), limit as usize)
     });
     let page = found.await?.map_err(|error| {
         tracing::error!(error = format!("{error:#}"), "a search failed");
@@ -130,7 +145,7 @@ async fn products(
     for item in &page.items {
         tags.push_str(&format!(" product:{}", item.id));
     }
-    Ok(cacheable_json(&headers, &page, &tags))
+    Ok(cacheable_json(headers, &page, &tags))
 }
 
 /// Returns one product, by id or by a handle of any language. For a former handle, `moved_to` of the
@@ -178,6 +193,71 @@ async fn categories(
         ProblemResponse::from(ProblemType::Internal)
     })?;
     Ok(cacheable_json(&headers, &categories, "listing"))
+}
+
+/// Returns all collections, by id.
+#[utoipa::path(get, path = paths::COLLECTIONS, responses((status = 200, body = Page<Collection>), Refusal))]
+async fn collections(
+    State(catalog): State<Catalog>,
+    headers: HeaderMap,
+) -> Result<Response, ProblemResponse> {
+    let items = catalog.read(|snapshot, _| {
+        let all = snapshot.state.collections.iter();
+        all.map(|(id, fields)| fields.for_shoppers(id)).collect()
+    });
+    let page: Page<Collection> = Page {
+        items: items.await?,
+        next_cursor: None,
+    };
+    Ok(cacheable_json(&headers, &page, SHOP))
+}
+
+async fn find_collection(
+    catalog: &Catalog,
+    id: String,
+) -> Result<Option<CollectionFields>, ProblemResponse> {
+    let found = catalog.read(move |snapshot, _| snapshot.state.collections.get(&id).cloned());
+    found.await
+}
+
+/// Returns one collection.
+#[utoipa::path(get, path = paths::COLLECTION, params(("handle" = String, Path)),
+    responses((status = 200, body = Collection), (status = 404, content_type = "application/problem+json", body = Problem), Refusal))]
+async fn collection(
+    State(catalog): State<Catalog>,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+) -> Result<Response, ProblemResponse> {
+    Ok(match find_collection(&catalog, id.clone()).await? {
+        Some(fields) => cacheable_json(&headers, &fields.for_shoppers(&id), SHOP),
+        None => not_found(),
+    })
+}
+
+/// Searches and lists the products of a collection. Without `q`, the default order is that of the
+/// collection, with its pinned products first.
+#[utoipa::path(get, path = paths::COLLECTION_PRODUCTS, params(("handle" = String, Path), ProductsQuery),
+    responses((status = 200, body = ProductPage), (status = 404, content_type = "application/problem+json", body = Problem), Refusal))]
+async fn collection_products(
+    State(catalog): State<Catalog>,
+    headers: HeaderMap,
+    Path(id): Path<String>,
+    StrictQuery(query): StrictQuery<ProductsQuery>,
+) -> Result<Response, ProblemResponse> {
+    match find_collection(&catalog, id).await? {
+        Some(fields) => search_page(&catalog, &headers, query, Some(fields)).await,
+        None => Ok(not_found()),
+    }
+}
+
+/// Returns the menus and the blocks of the home page. A link can lead to something that is deleted.
+#[utoipa::path(get, path = paths::LAYOUT, responses((status = 200, body = Layout), Refusal))]
+async fn layout(
+    State(catalog): State<Catalog>,
+    headers: HeaderMap,
+) -> Result<Response, ProblemResponse> {
+    let layout = catalog.read(|snapshot, _| snapshot.state.layout.with(&snapshot.state.shop));
+    Ok(cacheable_json(&headers, &layout.await?, SHOP))
 }
 
 /// Returns the shop's name, look, languages and own pages.

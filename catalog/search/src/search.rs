@@ -5,13 +5,14 @@ mod facets;
 mod filter;
 mod hits;
 mod matches;
+mod pinned;
 mod request;
 mod similar;
 mod text_query;
 mod unknown_names;
 
 use catalog_api::{Category, ListItem, Matched, NextStep, ProductPage};
-use catalog_products::option_translations;
+use catalog_products::{collections::CollectionFields, option_translations};
 pub(crate) use filter::Filter;
 pub(crate) use hits::Cursor;
 pub(crate) use request::ProductsQuery;
@@ -36,6 +37,7 @@ pub(crate) fn products(
     snapshot: &Snapshot,
     stock: &Stock,
     request: &ProductsQuery,
+    collection: Option<&CollectionFields>,
     cursor: Option<&Cursor>,
     limit: usize,
 ) -> anyhow::Result<ProductPage> {
@@ -57,7 +59,10 @@ pub(crate) fn products(
         .filter(|text| !text.is_empty());
     let language = reader.language.unwrap_or(&snapshot.state.language);
     let available = &stock.availability();
-    let filter = Filter::new(snapshot, request, reader.currency);
+    let mut filter = Filter::new(snapshot, request, reader.currency);
+    if let Some(collection) = collection {
+        filter.restrict_to(snapshot, collection);
+    }
     let is_typing = request.typing == Some(true);
     let matches = match text {
         Some(text) => matches::find(snapshot, available, text, language, is_typing, cursor)?,
@@ -71,8 +76,9 @@ pub(crate) fn products(
             ..page_of(Vec::new())
         });
     }
-    let mut hits = match &matches {
-        Some(matches) => matches.page(
+    let in_own_order = collection.filter(|_| request.sort == Sort::Relevance);
+    let mut hits = match (&matches, in_own_order) {
+        (Some(matches), _) => matches.page(
             snapshot,
             available,
             &filter,
@@ -80,7 +86,10 @@ pub(crate) fn products(
             cursor,
             limit + 1,
         )?,
-        None => {
+        (None, Some(collection)) => {
+            pinned::page(snapshot, available, &filter, collection, cursor, limit + 1)?
+        }
+        (None, None) => {
             let order = (request.sort, cursor.map(|cursor| &cursor.after));
             let query = filter.query(snapshot, None);
             let hits = hits::page(snapshot, available, &*query, &filter, order, limit + 1)?;

@@ -4,6 +4,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use catalog_api::{Rating, SitemapProduct, feed_id};
 use catalog_products::{
+    collections::folded_tag,
     hash::{hash, key},
     record::{ProductRecord, VariantRecord, category_path},
 };
@@ -61,7 +62,7 @@ impl IndexedProduct {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Fields {
-    /// Hashes of the id and of all handles. Text would need three times the space.
+    /// Hashes of the id, of all handles and of the tags. Text would need three times the space.
     pub(crate) name: Field,
     pub(crate) sku: Field,
     /// Model numbers.
@@ -198,6 +199,12 @@ pub(crate) fn redirect_key(source: &str) -> u64 {
     hash(&[&[0xfe], source.as_bytes()].concat())
 }
 
+/// The key of the products with a tag. Like [`extras_key`], no name has it. A field of its own would
+/// change the schema, and released catalogs could not open a copy of the index.
+pub(crate) fn tag_key(tag: &str) -> u64 {
+    hash(&[&[0xfd], folded_tag(tag).as_bytes()].concat())
+}
+
 /// The document of a redirect. It is replaced and removed by its id, like that of a product.
 pub(crate) fn redirect(
     fields: &Fields,
@@ -282,6 +289,9 @@ pub(crate) fn document(
     document.add_u64(fields.name, key(&product.id.to_string()));
     for handle in content.former_handles.iter().chain([&content.handle]) {
         document.add_u64(fields.name, key(handle));
+    }
+    for tag in &content.tags {
+        document.add_u64(fields.name, tag_key(tag));
     }
 
     let path = category_path(content.category.as_deref());

@@ -8,10 +8,10 @@ use std::{
 };
 
 use catalog_api::{
-    BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, ThemeSettings,
+    BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, StoredLayout, ThemeSettings,
     named_sku,
 };
-use catalog_products::{extras::Extras, hash::key, seller::Sellers};
+use catalog_products::{collections::CollectionFields, extras::Extras, hash::key, seller::Sellers};
 use orders_api::{PriceRules, PublicBusiness};
 use quick_cache::{Weighter, sync::Cache};
 use serde::{Deserialize, Serialize};
@@ -136,6 +136,11 @@ pub struct CommitState {
     #[serde(default)]
     pub(crate) front_end: FrontEndSettings,
     #[serde(default)]
+    pub(crate) layout: Arc<StoredLayout>,
+    /// By id. Only an index with tags has any, because the same versions write both.
+    #[serde(default)]
+    pub(crate) collections: Arc<BTreeMap<String, CollectionFields>>,
+    #[serde(default)]
     pub price_rules: Arc<PriceRules>,
     #[serde(default)]
     pub(crate) business: PublicBusiness,
@@ -160,7 +165,10 @@ pub struct CommitState {
 /// Version 3 split compounds only in the language of their text. Version 4 lacked the SKUs as the
 /// feed shortens them. Version 5 lacked the prices and options of each variant. Version 6 had list
 /// prices during a sale. Version 7 lacked redirects and the texts for search engines.
-pub(crate) const CONTENT: u32 = 8;
+/// Version 8 had only the words of tags.
+pub(crate) const CONTENT: u32 = 9;
+
+pub(crate) const FIRST_WITH_TAGS: u32 = 9;
 
 impl CommitState {
     /// The merchant's order of a category. Lower positions come first.
@@ -295,8 +303,12 @@ impl Snapshot {
         serde_json::from_slice(&self.stored(address)?).ok()
     }
 
+    pub(crate) fn id_term(&self, product: ProductId) -> Term {
+        Term::from_field_u64(self.fields.name, key(&product.to_string()))
+    }
+
     /// The living documents with a term.
-    fn find(&self, term: &Term) -> Vec<DocAddress> {
+    pub(crate) fn find(&self, term: &Term) -> Vec<DocAddress> {
         let mut found = Vec::new();
         for (segment_ord, segment) in (0..).zip(self.searcher.segment_readers()) {
             let postings = segment

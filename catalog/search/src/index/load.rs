@@ -4,14 +4,15 @@ use std::collections::{BTreeMap, HashMap};
 
 use catalog_api::{
     Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile, Synonyms,
-    ThemeSettings,
+    StoredLayout, ThemeSettings,
 };
 use catalog_products::{
+    collections::{self, CollectionFields},
     extras,
     extras::Extras,
     record::{ProductRecord, category_path, slug},
     redirects, rules,
-    store::{BOOSTS, BRAND_IMAGES, FRONT_END, PRICE_RULES, SHOP, THEME},
+    store::{BOOSTS, BRAND_IMAGES, FRONT_END, LAYOUT, PRICE_RULES, SHOP, THEME},
 };
 use orders_api::PriceRulesWithBusiness;
 use sqlx::{Row, postgres::PgRow, types::Json};
@@ -72,6 +73,9 @@ pub(super) struct Settings {
     pub(super) front_end: FrontEndSettings,
     pub(super) price_rules: PriceRulesWithBusiness,
     pub(super) theme: ThemeSettings,
+    pub(super) layout: StoredLayout,
+    /// By id.
+    pub(super) collections: BTreeMap<String, CollectionFields>,
     boosts: Boosts,
 }
 
@@ -94,6 +98,11 @@ pub(super) async fn settings(pool: &Pool) -> Result<Settings, sqlx::Error> {
             settings.theme = row.try_get::<Json<_>, _>("content")?.0;
         } else if name == PRICE_RULES {
             settings.price_rules = row.try_get::<Json<_>, _>("content")?.0;
+        } else if name == LAYOUT {
+            settings.layout = row.try_get::<Json<_>, _>("content")?.0;
+        } else if let Some(id) = name.strip_prefix(collections::PREFIX) {
+            let fields = row.try_get::<Json<CollectionFields>, _>("content")?.0;
+            settings.collections.insert(id.to_owned(), fields);
         } else if let Some(language) = name.strip_prefix("synonyms:") {
             let Json(Synonyms { rules }) = row.try_get("content")?;
             settings.synonyms.insert(language.to_owned(), rules);

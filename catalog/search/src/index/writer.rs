@@ -1,9 +1,9 @@
 //! Writes products into the search index.
 
-use std::{collections::HashMap, sync::Arc};
+use std::{collections::{BTreeMap, HashMap}, sync::Arc};
 
-use catalog_api::{BrandImages, FrontEndSettings, Redirect, ShopProfile, ThemeSettings};
-use catalog_products::{hash::key, seller::Sellers};
+use catalog_api::{BrandImages, FrontEndSettings, Redirect, ShopProfile, StoredLayout, ThemeSettings};
+use catalog_products::{collections::CollectionFields, hash::key, seller::Sellers};
 use orders_api::PriceRulesWithBusiness;
 use storefront_types::ProductId;
 use tantivy::{IndexWriter, TantivyDocument, Term, merge_policy::LogMergePolicy};
@@ -179,6 +179,18 @@ impl Writer {
         pass.after = last;
         self.state.repricing = Some(pass);
         Ok(())
+    }
+
+    /// Returns whether one of them changed.
+    pub(super) fn set_content(
+        &mut self,
+        layout: StoredLayout,
+        collections: BTreeMap<String, CollectionFields>,
+    ) -> bool {
+        let changed = *self.state.layout != layout || *self.state.collections != collections;
+        self.state.layout = layout.into();
+        self.state.collections = collections.into();
+        changed
     }
 
     /// Returns whether a seller changed.

@@ -4,6 +4,7 @@
 #[cfg(test)]
 mod tests;
 
+use catalog_products::collections::CollectionFields;
 use storefront_types::Currency;
 use tantivy::{
     DocAddress, DocId, Term,
@@ -11,10 +12,10 @@ use tantivy::{
     schema::IndexRecordOption,
 };
 
-use super::{request::ProductsQuery, text_query::all};
+use super::{request::ProductsQuery, text_query::{all, exactly}};
 use crate::{
     documents::{
-        Columns, FacetValue, IndexedProduct, Snapshot,
+        Columns, FacetValue, IndexedProduct, Snapshot, tag_key,
         variants::{IndexedVariant, Variants},
     },
     stock::Availability,
@@ -36,8 +37,16 @@ pub(crate) enum Facet {
 /// Facets with a filter. Each one needs its own count, so the search ignores further ones.
 const MAX_GROUPS: usize = 8;
 
+/// The products of a collection. No count of a facet goes beyond them.
+#[derive(Clone, Copy, Debug)]
+enum Members {
+    Tag(u64),
+    Category(u32),
+}
+
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Filter {
+    members: Option<Members>,
     /// Products must have one value of each group.
     groups: Vec<(Facet, Vec<u32>)>,
     price: Option<(u64, u64)>,
@@ -110,12 +119,20 @@ impl Filter {
             )
         });
         Self {
+            members: None,
             groups,
             price,
             price_place: snapshot.state.currencies.place(currency),
             min_rating: query.min_rating.map(|stars| u64::from(stars) * 10),
             available: query.available,
         }
+    }
+
+    pub(crate) fn restrict_to(&mut self, snapshot: &Snapshot, collection: &CollectionFields) {
+        self.members = Some(match &collection.category {
+            Some(slug) => Members::Category(snapshot.values.find_category(slug).unwrap_or(u32::MAX)),
+            None => Members::Tag(tag_key(&collection.tag)),
+        });
     }
 
     pub(crate) fn depends_on_stock(&self) -> bool {
@@ -164,6 +181,10 @@ impl Filter {
             ))
         };
         let mut queries: Vec<Box<dyn Query>> = text.into_iter().collect();
+        queries.extend(self.members.map(|members| match members {
+            Members::Tag(key) => exactly(Term::from_field_u64(snapshot.fields.name, key)),
+            Members::Category(number) => value(&number),
+        }));
         for (_, values) in &self.groups {
             queries.push(match &values[..] {
                 [one] => value(one),

@@ -28,6 +28,17 @@ pub(crate) struct Position {
     number: u64,
 }
 
+impl Position {
+    /// The position in a list that the merchant has put in order.
+    pub(super) fn nth(nth: u64) -> Self {
+        Self {
+            key: nth,
+            title: String::new(),
+            number: 0,
+        }
+    }
+}
+
 /// Where the next page begins. Clients do not look into it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Cursor {

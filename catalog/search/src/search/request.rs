@@ -1,22 +1,9 @@
 //! The query parameters of a search.
 
+pub use catalog_products::sort::Sort;
 use serde::Deserialize;
 use storefront_types::ProductId;
 use utoipa::IntoParams;
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, utoipa::ToSchema)]
-#[serde(rename_all = "snake_case")]
-pub enum Sort {
-    /// Popular products first, then the newest.
-    #[default]
-    Relevance,
-    PriceAsc,
-    PriceDesc,
-    Title,
-    Newest,
-    /// The best reviews first.
-    Rating,
-}
 
 #[derive(Clone, Debug, Default, Deserialize, IntoParams)]
 #[serde(deny_unknown_fields, default)]

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use catalog_api::{Matched, ProductNames};
+use catalog_api::ProductNames;
+use tantivy::Term;
 
-use super::{filter::Filter, hits, hits::Hit, request::Sort, text_query::TextQuery};
-use crate::{documents::Snapshot, stock::Stock};
+use super::{filter::Filter, hits, hits::Hit, request::Sort, text_query::exactly};
+use crate::{documents::{FIRST_WITH_TAGS, Snapshot, tag_key}, stock::Stock};
 
 /// Tags that one request looks up. Further ones count as known.
 const MAX_TAGS: usize = 20;
 
-/// Products with the words of a tag whose own tags are compared. If there are more, the tag counts
-/// as known.
+/// Products whose spelling of a tag is compared. If there are more, the tag counts as known.
 const CANDIDATES: usize = 50;
 
 pub(crate) fn unknown_names(
@@ -34,12 +34,12 @@ pub(crate) fn unknown_names(
     Ok(unknown)
 }
 
-/// The index has the words of tags, but not the tags.
+/// The index ignores the case of tags, and discounts do not.
 fn may_have_tag(snapshot: &Snapshot, tag: &str) -> tantivy::Result<bool> {
-    let words = TextQuery::parse(snapshot, tag, &snapshot.state.language);
-    let Some(query) = words.stage(snapshot, Matched::Words) else {
+    if snapshot.state.content < FIRST_WITH_TAGS {
         return Ok(true);
-    };
+    }
+    let query = exactly(Term::from_field_u64(snapshot.fields.name, tag_key(tag)));
     let available = Stock::default().availability();
     let order = (Sort::Relevance, None);
     let everything = Filter::default();

@@ -314,6 +314,7 @@ fn new_object(path: &str, tag: &str, receiver: &TcpListener) -> Value {
     match path {
         "api-keys" => json!({"name": name, "permissions": ["stock"], "days": 1}),
         "categories" => json!({"path": name}),
+        "collections" => json!({"title": {"en": name}}),
         "discounts" => json!({"code": name, "effect": {"kind": "order", "off": {"ppm": 1}}}),
         "drafts" => {
             let address = json!({"name": name, "line1": "1 Main St", "city": "Berlin", "postal_code": "10115", "country": "DE"});
