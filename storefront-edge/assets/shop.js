@@ -1,4 +1,4 @@
-// On every page: the number of items in the cart, pictures that failed, suggestions for a search, and the worker for a lost connection.
+// On every page: the number of items in the cart, pictures that failed, menus, suggestions for a search, and the worker for a lost connection.
 (() => {
   const { lang, dataset: { base } } = document.documentElement;
   const count = document.querySelector(".count");
@@ -34,6 +34,18 @@
   for (const picture of [...document.images]) {
     if (picture.complete && !picture.naturalWidth) picture.decode().catch(() => picture.isConnected && askAgain(picture));
   }
+
+  // A click beside an open menu closes it, and so does Escape.
+  const openMenus = () => document.querySelectorAll(".submenu[open],.phone-menu[open]");
+  document.addEventListener("click", ({ target }) => {
+    for (const menu of openMenus()) if (!menu.contains(target)) menu.open = false;
+  });
+  document.addEventListener("keydown", ({ key }) => {
+    for (const menu of key === "Escape" ? openMenus() : []) {
+      menu.open = false;
+      menu.firstElementChild.focus();
+    }
+  });
 
   const form = document.querySelector(".find");
   if (!form) return;

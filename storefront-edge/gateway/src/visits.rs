@@ -44,6 +44,7 @@ impl PageKind {
         match path {
             "" | "/" => Some(Self::Home),
             "/products" => Some(Self::List),
+            _ if path.starts_with("/collections/") => Some(Self::List),
             "/cart" => Some(Self::Cart),
             "/checkout" => Some(Self::Checkout),
             _ => {
@@ -128,6 +129,7 @@ mod tests {
             ("/de", Some(PageKind::Home)),
             ("/de/", Some(PageKind::Home)),
             ("/products?q=lamp", Some(PageKind::List)),
+            ("/de/collections/sale", Some(PageKind::List)),
             ("/de/products/lamp?size=s", Some(PageKind::Product)),
             ("/products/lamp/reviews", None),
             ("/products/chaos-drill-1", None),

@@ -8,6 +8,7 @@ pub(crate) mod data_headers;
 mod delivery_page;
 pub(crate) mod fragments;
 pub(crate) mod goods;
+mod home;
 mod image_lookup;
 pub(crate) mod page_cache;
 mod render;
@@ -44,6 +45,7 @@ pub(crate) fn public() -> Router<Shop> {
         .route("/products/{handle}/reviews", get(catalog_pages::page))
         .route("/sellers/{id}", get(catalog_pages::page))
         .route("/ranking", get(catalog_pages::page))
+        .route("/collections/{id}", get(catalog_pages::page))
         .route("/pages/{name}", get(catalog_pages::page))
         .route("/manifest.webmanifest", get(site_files::manifest))
         .route("/offline", get(site_files::offline))

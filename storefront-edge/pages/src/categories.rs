@@ -2,13 +2,13 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::{Arc, PoisonError, RwLock, atomic::{AtomicU64, Ordering}};
 
 use bytes::Bytes;
 use catalog_api::Category;
 
-/// Categories in the header.
-const TOP: usize = 5;
+/// Categories that the header and the home page of a merchant's older theme have room for.
+pub(crate) const TOP: usize = 5;
 
 /// Separates the names in a product's category.
 const SEPARATOR: &str = " > ";
@@ -18,22 +18,36 @@ pub(crate) struct Categories {
     /// The catalog's response. An equal one need not be parsed again.
     source: Bytes,
     all: Vec<Category>,
-    /// The first top-level categories in the merchant's order. If positions are equal, the category
-    /// with more products comes first.
-    pub(crate) top: Vec<Category>,
+    /// The top-level categories in the merchant's order. If positions are equal, the category with
+    /// more products comes first.
+    pub(crate) roots: Vec<Category>,
 }
 
 impl Categories {
     fn parse(source: Bytes) -> Option<Self> {
         let all: Vec<Category> = serde_json::from_slice(&source).ok()?;
-        let mut top: Vec<Category> = all
+        let mut roots: Vec<Category> = all
             .iter()
             .filter(|category| category.parent.is_none())
             .cloned()
             .collect();
-        top.sort_by_key(|category| (category.position, std::cmp::Reverse(category.products)));
-        top.truncate(TOP);
-        Some(Self { source, all, top })
+        roots.sort_by_key(|category| (category.position, std::cmp::Reverse(category.products)));
+        Some(Self { source, all, roots })
+    }
+
+    pub(crate) fn top(&self) -> &[Category] {
+        &self.roots[..self.roots.len().min(TOP)]
+    }
+
+    /// True for every slug until a catalog has answered.
+    pub(crate) fn may_have(&self, slug: &str) -> bool {
+        self.source.is_empty() || self.slugs().any(|known| known == slug)
+    }
+
+    /// Whether menus are the same with both. Most changes are only those of the counts.
+    fn is_like(&self, other: &Self) -> bool {
+        let roots = self.roots.iter().map(|root| &root.name);
+        self.slugs().eq(other.slugs()) && roots.eq(other.roots.iter().map(|root| &root.name))
     }
 
     /// Returns the path from the top-level category to the one with this slug.
@@ -78,23 +92,33 @@ impl Categories {
 /// The last categories from the catalog. Personal pages use them, and so never wait for the
 /// catalog.
 #[derive(Debug, Default)]
-pub(crate) struct LastCategories(RwLock<Arc<Categories>>);
+pub(crate) struct LastCategories {
+    categories: RwLock<Arc<Categories>>,
+    menu_changes: AtomicU64,
+}
 
 impl LastCategories {
     pub(crate) fn get(&self) -> Arc<Categories> {
-        self.0
+        self.categories
             .read()
             .unwrap_or_else(PoisonError::into_inner)
             .clone()
     }
 
     pub(crate) fn put(&self, source: Bytes) {
-        if self.get().source == source {
+        let before = self.get();
+        if before.source == source {
             return;
         }
         if let Some(categories) = Categories::parse(source) {
-            *self.0.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(categories);
+            let is_changed = !categories.is_like(&before);
+            *self.categories.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(categories);
+            self.menu_changes.fetch_add(u64::from(is_changed), Ordering::Release);
         }
+    }
+
+    pub(crate) fn menu_changes(&self) -> u64 {
+        self.menu_changes.load(Ordering::Acquire)
     }
 }
 
@@ -114,7 +138,7 @@ mod tests {
         .map(category);
         let categories = Categories::parse(serde_json::to_vec(&all).unwrap().into()).unwrap();
         let menu: Vec<_> = categories
-            .top
+            .roots
             .iter()
             .map(|category| category.slug.as_str())
             .collect();

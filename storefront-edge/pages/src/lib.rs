@@ -14,6 +14,7 @@ mod channels;
 mod cost;
 mod forms;
 mod html;
+mod navigation;
 mod page_calls;
 mod policy;
 mod redirects;

@@ -43,7 +43,7 @@ async fn redirect(
     }
     let url = Visit::current(&shop.pages.site).target;
     match Box::pin(target(&shop, &context, &url)).await {
-        Ok(Some(target)) => html::redirect(StatusCode::MOVED_PERMANENTLY, &target),
+        Ok(Some(hop)) => html::redirect(hop.status, &hop.to),
         Ok(None) => response,
         Err(problem) => html::problem(&shop, &problem),
     }
@@ -53,30 +53,31 @@ async fn redirect(
 struct Hop {
     /// With its language.
     to: String,
+    status: StatusCode,
     /// The old URL in the redirect table. `None` for a URL of Shopify.
     source: Option<String>,
 }
 
 /// The catalog refuses loops within its table, but a loop can also pass through a language or a URL of
 /// Shopify. Each has a redirect of the table, which then does not apply.
-async fn target(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<String>, Problem> {
+async fn target(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<Hop>, Problem> {
     let Some(first) = hop(shop, context, url).await? else {
         return Ok(None);
     };
-    let Some(own) = first.source else {
-        return Ok(Some(first.to));
+    let Some(own) = first.source.clone() else {
+        return Ok(Some(first));
     };
     let mut url = first.to.clone();
     let mut others = Vec::new();
     for _ in 0..MAX_REDIRECT_HOPS {
         let page = url.split('#').next().unwrap_or_default();
         let Some(next) = hop(shop, context, page).await? else {
-            return Ok(Some(first.to));
+            return Ok(Some(first));
         };
         match next.source {
             Some(source) if source == own => break,
             // That loop ends at its own redirect, or at a page that exists.
-            Some(source) if others.contains(&source) => return Ok(Some(first.to)),
+            Some(source) if others.contains(&source) => return Ok(Some(first)),
             source => others.extend(source),
         }
         url = next.to;
@@ -103,6 +104,7 @@ async fn hop(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<Hop
     if let Some(redirect) = found {
         return Ok(Some(Hop {
             to: with_query(&redirect, url),
+            status: StatusCode::MOVED_PERMANENTLY,
             source: Some(redirect.from),
         }));
     }
@@ -110,7 +112,11 @@ async fn hop(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<Hop
         Some(path) => Some(format!("{base}{path}")),
         None => shopify_links::without_locale(site, rest),
     };
-    Ok(to.map(|to| Hop { to, source: None }))
+    let status = match shopify_links::may_become_collection(rest) {
+        true => StatusCode::FOUND,
+        false => StatusCode::MOVED_PERMANENTLY,
+    };
+    Ok(to.map(|to| Hop { to, status, source: None }))
 }
 
 /// The catalog answers from its search index. An outage is an error, because search engines forget a

@@ -4,13 +4,14 @@
 //! Each target begins with a fixed path of this shop, so no link can lead to another host.
 
 use axum::response::Response;
-use catalog_api::{Category, paths};
+use catalog_api::{Category, ProductPage, paths};
 use http::{HeaderMap, Method, StatusCode, Uri};
 use percent_encoding::percent_decode_str;
 use storefront_types::{CallContext, Problem};
 
 use crate::{
     Shop, forms, html,
+    navigation::CONTACT,
     site::Site,
     view::{self, Language},
 };
@@ -64,6 +65,7 @@ fn policy(site: &Site, name: &str) -> Option<String> {
     let has = |name: &str| brand.profile.pages.contains_key(name);
     Some(match usual {
         _ if has(old) => format!("/pages/{old}"),
+        "imprint" if !has(usual) && (has(CONTACT) || brand.has_contact_page()) => format!("/pages/{CONTACT}"),
         "shipping" if !has(usual) => "/delivery".to_owned(),
         _ => format!("/pages/{usual}"),
     })
@@ -91,16 +93,38 @@ pub(crate) async fn target(
         }
         ["search"] | ["collections", "types", ..] => list("q", words.as_deref()),
         ["collections", _, "products", handle, ..] => format!("/products/{}", view::encode(handle)),
+        ["collections", handle, ..] if shop.pages.site.content.get().collection(handle).is_some() => {
+            let page = view::collection_page(handle);
+            return Ok((page != path).then_some(page));
+        }
         ["collections"] | ["collections", "all" | "frontpage", ..] => "/products".to_owned(),
         ["collections", "vendors", ..] => list("brand", words.as_deref()),
         // Further segments are tags. Shopify exports no collections, so without a category of that
         // name, the search comes nearest.
         ["collections", handle, ..] => match category(shop, context, handle).await? {
             Some(slug) => list("category", Some(&slug)),
-            None => list("q", Some(&handle.replace('-', " "))),
+            None => search(shop, context, &handle.replace('-', " ")).await?,
         },
         _ => return Ok(None),
     }))
+}
+
+/// Whether the merchant can still make a collection with this URL. Browsers would remember a
+/// permanent redirect, and never show it.
+pub(crate) fn may_become_collection(url: &str) -> bool {
+    let path = url.split('?').next().unwrap_or_default();
+    let rest = path.strip_prefix("/collections/");
+    rest.is_some_and(|rest| !rest.contains("/products/"))
+}
+
+/// The search for these words, or all products if it finds none.
+async fn search(shop: &Shop, context: &CallContext, words: &str) -> Result<String, Problem> {
+    let headers = HeaderMap::new();
+    let path = format!("{}?q={}&limit=1", paths::PRODUCTS, view::encode(words));
+    let answer = shop.catalog.fetch(context, &path, &headers).await?;
+    let found = serde_json::from_slice::<ProductPage>(&answer.body);
+    let has_products = found.is_ok_and(|page| !page.items.is_empty());
+    Ok(list("q", has_products.then_some(words)))
 }
 
 /// The slug of the topmost category with this name.

@@ -21,8 +21,9 @@ use tokio::sync::Notify;
 
 use crate::{
     Shop,
-    categories::LastCategories,
     channels::LastChannels,
+    categories::{Categories, LastCategories},
+    navigation::{CONTACT, Entry, LastContent, ShopContent, Targets},
     policy::Policy,
     theme::{assets, compressed::Compressed, loader::Theme, style, texts::Phrases},
     view::{self, Language, split},
@@ -53,6 +54,7 @@ pub struct Site {
     first_name: Option<String>,
     pub(crate) categories: LastCategories,
     pub(crate) channels: LastChannels,
+    pub(crate) content: LastContent,
     brand: RwLock<Arc<Brand>>,
     /// The catalog may have another profile of the shop.
     pub(crate) outdated: Notify,
@@ -101,6 +103,7 @@ impl Site {
             first_name: first_name.map(str::to_owned),
             categories: LastCategories::default(),
             channels: LastChannels::default(),
+            content: LastContent::default(),
             brand: RwLock::new(brand),
             outdated: Notify::new(),
         }
@@ -112,6 +115,11 @@ impl Site {
             &self.brand.read().unwrap_or_else(PoisonError::into_inner),
             brand,
         )
+    }
+
+    /// Grows with each change of the menus. A page with an older value is outdated.
+    pub(crate) fn menu_version(&self) -> u64 {
+        self.content.changes() + self.categories.menu_changes()
     }
 
     pub(crate) fn brand(&self) -> Arc<Brand> {
@@ -254,16 +262,39 @@ impl Site {
             link: self.link(visit, language, handles),
             is_current: language == visit.language,
         });
-        let menu: Vec<_> = profile
-            .menu
+        let categories = self.categories.get();
+        let shop_content = self.content.get();
+        let targets = brand.targets(&shop_content, &categories);
+        let layout = shop_content.layout(profile);
+        let menu_of = |items| {
+            targets.menu(items, |texts| text(texts, visit.language, first).unwrap_or_default())
+        };
+        let (header, more) = match menu_of(layout.header.as_slice()) {
+            header if header.is_empty() => targets.category_menu(visit.language.as_str()),
+            header => (header, Vec::new()),
+        };
+        let footer = menu_of(layout.footer.as_slice());
+        let menu: Vec<_> = footer
             .iter()
-            .map(|entry| (own(&entry.title), &entry.link))
+            .filter(|entry| entry.links.is_empty())
+            .map(|entry| (&entry.title, &entry.link))
             .collect();
         let pages: BTreeMap<&String, String> = profile
             .pages
             .iter()
+            .filter(|(name, _)| brand.lists_page(name))
             .map(|(name, page)| (name, own(&page.title)))
             .collect();
+        let is_in_footer = |name: &str| {
+            let link = format!("/pages/{name}");
+            footer.iter().any(|entry| entry.leads_to(&link))
+        };
+        let other_pages: Vec<_> = pages.iter().filter(|(name, _)| !is_in_footer(name)).collect();
+        let columns: Vec<&Entry> = footer.iter().filter(|entry| !entry.links.is_empty()).collect();
+        let menus = context! {
+            header => Serde(header), more => Serde(more), columns => Serde(columns), pages => Serde(other_pages),
+            here => &visit.path, has_phone_style => self.theme.has_phone_menu,
+        };
         let names: BTreeMap<&String, &str> = profile
             .categories
             .iter()
@@ -274,15 +305,15 @@ impl Site {
             seo_title => brand.settings.seo_title.get(visit.language.as_str()).cloned(),
             seo_description => brand.settings.seo_description.get(visit.language.as_str()).cloned(),
             name => &profile.name, logo => &profile.logo, headline => own(&profile.headline), description => own(&profile.description),
+            has_contact_page => brand.has_contact_page(),
             menu => Serde(menu), pages => Serde(pages), url => &self.url,
             prices => Serde(&brand.price_rules), has_withdrawal => brand.price_rules.has_withdrawal(),
             business => Serde(&brand.business), country => Serde(brand.business.profile()),
             has_newsletter => profile.newsletter_in_footer, banner => &brand.images.banner,
         };
-        let categories = self.categories.get();
         let content = context! {
-            shop, names => Serde(names), languages => Serde(languages.collect::<Vec<_>>()), style_path => &brand.style_path,
-            icon_path => brand.icon(), top => Serde(&categories.top), ..content
+            shop, menus, names => Serde(names), languages => Serde(languages.collect::<Vec<_>>()), style_path => &brand.style_path,
+            icon_path => brand.icon(), top => Serde(categories.top()), ..content
         };
         self.theme
             .render(visit.language, !visit.base.is_empty(), template, content)
@@ -290,6 +321,35 @@ impl Site {
 }
 
 impl Brand {
+    /// Whether the shop makes its contact page. An address alone was entered for invoices, in a
+    /// version that did not publish it.
+    pub(crate) fn has_contact_page(&self) -> bool {
+        let business = &self.business;
+        let is_public = !business.email.is_empty()
+            || !business.phone.is_empty()
+            || business.country.is_some() && !business.address.is_empty();
+        is_public && !self.profile.pages.contains_key(CONTACT)
+    }
+
+    /// A shop outside the EU links the notice of withdrawal only if one of its markets has that right.
+    pub(crate) fn lists_page(&self, name: &str) -> bool {
+        let may_be_in_eu = self.business.profile().is_none_or(|home| home.is_in_eu);
+        name != "withdrawal" || may_be_in_eu || self.price_rules.has_withdrawal()
+    }
+
+    pub(crate) fn targets<'a>(
+        &'a self,
+        content: &'a ShopContent,
+        categories: &'a Categories,
+    ) -> Targets<'a> {
+        Targets {
+            profile: &self.profile,
+            content,
+            categories,
+            has_contact_page: self.has_contact_page(),
+        }
+    }
+
     /// The URL of the merchant's icon, or of the built-in one.
     pub(crate) fn icon(&self) -> String {
         self.images.icon.clone().unwrap_or_else(assets::icon)
@@ -338,8 +398,13 @@ pub async fn follow(shop: Shop, job: Job) {
         let rules = read_from_catalog(&shop, orders_api::paths::PRICE_RULES).await;
         let brand = read_from_catalog(&shop, paths::BRAND).await;
         let front_end = read_from_catalog(&shop, paths::FRONT_END).await;
-        match (profile, rules, brand, front_end) {
-            (Some(Some(profile)), Some(rules), Some(brand), Some(front_end)) => {
+        let layout = read_from_catalog(&shop, paths::LAYOUT).await;
+        let collections = read_from_catalog(&shop, paths::COLLECTIONS).await;
+        match (profile, rules, brand, front_end, layout.zip(collections)) {
+            (Some(Some(profile)), Some(rules), Some(brand), Some(front_end), Some((layout, collections))) => {
+                let layout = layout.unwrap_or_default();
+                let collections = collections.unwrap_or_default();
+                site.content.put(ShopContent::parse(&layout, &collections));
                 // A catalog of an older version has only the profile.
                 let front_end = front_end.and_then(|json| serde_json::from_slice(&json).ok());
                 let script_origins = shop.front_ends.update(front_end).script_origins;

@@ -56,6 +56,9 @@ pub(crate) const LIST: [&str; 12] = [
     "cursor",
 ];
 
+/// Among the parameters of a list, the id from the path of a collection.
+const COLLECTION: &str = "collection";
+
 /// A list can have several values of these parameters.
 const REPEATED: [&str; 3] = ["brand", "seller", "option"];
 
@@ -75,6 +78,7 @@ const SKU: &str = "sku";
 const QUANTITY: &str = "quantity";
 
 pub(crate) const PRODUCT_PAGES: &str = "/products/";
+const COLLECTION_PAGES: &str = "/collections/";
 const OWN_PAGES: &str = "/pages/";
 const SELLER_PAGES: &str = "/sellers/";
 const RANKING: &str = "/ranking";
@@ -240,6 +244,21 @@ pub(crate) fn product(handle: &str, language: Language) -> String {
     in_language(format!("{PRODUCT_API}{}", encode(handle)), Some(language))
 }
 
+/// The id of the collection that a list shows.
+pub(crate) fn collection(given: &[(String, String)]) -> Option<&str> {
+    let found = given.iter().find(|(name, _)| name == COLLECTION);
+    found.map(|(_, id)| id.as_str())
+}
+
+pub(crate) fn collection_page(id: &str) -> String {
+    format!("{COLLECTION_PAGES}{id}")
+}
+
+/// The path of a collection's data.
+pub(crate) fn collection_products(id: &str) -> String {
+    catalog_api::paths::COLLECTION_PRODUCTS.replace("{handle}", id)
+}
+
 /// Encodes the parameters of a query.
 pub(crate) fn query<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> String {
     pairs
@@ -282,7 +301,10 @@ impl PageRequest {
             });
         }
         if path == "/products" {
-            return Some(Self::list(target, language, query, first));
+            return Some(Self::list(target, language, query, first, None));
+        }
+        if let Some(id) = path.strip_prefix(COLLECTION_PAGES) {
+            return is_name(id).then(|| Self::list(target, language, query, first, Some(id)));
         }
         if path == RANKING {
             // A list says whether the shop has sellers.
@@ -340,7 +362,7 @@ impl PageRequest {
         .filter(|_| is_name(name))
     }
 
-    fn list(target: &str, language: Option<Language>, asked: &str, first: Language) -> Self {
+    fn list(target: &str, language: Option<Language>, asked: &str, first: Language, collection: Option<&str>) -> Self {
         let all: Vec<(String, String)> = serde_urlencoded::from_str(asked).unwrap_or_default();
         // Unknown parameters do not create further copies of a page.
         let is_plain = all.iter().all(|(name, _)| LIST.contains(&name.as_str()));
@@ -388,10 +410,10 @@ impl PageRequest {
             });
         let source: Vec<(&str, String)> = source.collect();
         let source = query(source.iter().map(|(name, value)| (*name, value.as_str())));
-        let source = in_language(
-            format!("{}?{source}", catalog_api::paths::PRODUCTS),
-            language,
-        );
+        let all = || catalog_api::paths::PRODUCTS.to_owned();
+        let data = collection.map_or_else(all, collection_products);
+        let source = in_language(format!("{data}?{source}"), language);
+        given.extend(collection.map(|id| (COLLECTION.to_owned(), id.to_owned())));
         Self {
             key,
             source,
@@ -444,6 +466,9 @@ mod tests {
         assert!((1_000..2_000).contains(&long.source.len()));
         let brands = parse("/products?brand=A&brand=B&q=x&q=y").unwrap();
         assert_eq!(brands.source, "/v1/products?q=x&brand=A&brand=B");
+        let sale = parse("/collections/sale?page=2&sort=title").unwrap();
+        assert_eq!(sale.key, "/collections/sale?sort=title");
+        assert_eq!(sale.source, "/v1/collections/sale/products?sort=title");
     }
 
     #[test]

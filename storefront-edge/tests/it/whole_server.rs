@@ -41,6 +41,8 @@ async fn supports_options_for_the_whole_server_and_refuses_connect_and_trace() {
                 "/v1/shop"
                     | "/internal/v1/brand"
                     | catalog_api::paths::FRONT_END
+                    | catalog_api::paths::LAYOUT
+                    | catalog_api::paths::COLLECTIONS
                     | orders_api::paths::PRICE_RULES
             )
     };

@@ -6,6 +6,8 @@ shop-description = Entdecken Sie unsere Produkte und bestellen Sie online.
 # Kopf und Fuß
 skip = Zum Inhalt
 categories = Kategorien
+menu = Menü
+menu-more = Mehr
 categories-here = Unterkategorien
 search = Suchen
 search-hint = Produkte suchen
@@ -20,6 +22,9 @@ footer-help = Hilfe
 footer-orders = Wo ist meine Bestellung?
 footer-cart = Ihr Warenkorb
 footer-about = Über uns
+contact-us = Kontakt
+contact-description = So erreichen Sie { $shop }.
+contact-about-order = Halten Sie bei Fragen zu einer Bestellung bitte deren Nummer bereit.
 footer-language = Sprache
 footer-promise = Wir versprechen jedes Stück nur einmal. Was Sie kaufen können, gehört Ihnen.
 
@@ -69,6 +74,7 @@ clear-filters = Alle entfernen
 first-page = Zurück zu den ersten Produkten
 sort-by = Sortierung: { $order }
 sort-relevance = Beste Treffer
+sort-featured = Empfohlen
 sort-popular = Beliebte zuerst
 sort-newest = Neueste zuerst
 sort-price_asc = Preis aufsteigend

@@ -8,6 +8,8 @@ shop-description = Browse our products and order online.
 # Header and footer
 skip = Skip to content
 categories = Categories
+menu = Menu
+menu-more = More
 categories-here = Subcategories
 search = Search
 search-hint = Search products
@@ -22,6 +24,9 @@ footer-help = Help
 footer-orders = Track your order
 footer-cart = Your cart
 footer-about = About us
+contact-us = Contact us
+contact-description = How to reach { $shop }.
+contact-about-order = If it is about an order, please have its number ready.
 footer-language = Language
 footer-promise = We promise each item to one customer only. If you can buy it, it is yours.
 
@@ -71,6 +76,7 @@ clear-filters = Clear all
 first-page = Back to first page
 sort-by = Sort: { $order }
 sort-relevance = Relevance
+sort-featured = Featured
 sort-popular = Best selling
 sort-newest = Newest
 sort-price_asc = Price, low to high

@@ -1,22 +1,24 @@
-//! The merchant's blocks on the home page, in the language of the page. Pure.
+//! The blocks of the home page that show only the merchant's texts and images, in the language of the page. Pure.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-use catalog_api::{Block, BlockKind, BlockPart, Texts};
+use catalog_api::{BlockPart, HomeBlock, HomeBlockKind, Texts};
 use serde::Serialize;
 
 /// Endings of files that browsers play themselves.
 const VIDEO_FILES: [&str; 4] = [".mp4", ".webm", ".ogv", ".mov"];
 
-#[derive(Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub(super) struct ShownBlock<'a> {
-    kind: BlockKind,
+    kind: HomeBlockKind,
+    /// No other block of the page has it.
+    number: usize,
     title: &'a str,
     text: &'a str,
     parts: Vec<ShownPart<'a>>,
 }
 
-#[derive(Debug, PartialEq, Eq, Serialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 struct ShownPart<'a> {
     title: &'a str,
     text: &'a str,
@@ -37,45 +39,41 @@ fn site_of_video(link: &str) -> Option<&str> {
     host.map(|host| host.trim_start_matches("www."))
 }
 
-/// `text` returns a text in the language of the page. Blocks that would be empty are left out.
+/// `text` returns a text in the language of the page, and `exists` whether a link leads somewhere.
+/// `None` if the block would be empty.
 pub(super) fn shown<'a>(
-    blocks: &'a [Block],
+    block: &'a HomeBlock,
+    number: usize,
     text: impl Fn(&'a Texts) -> &'a str,
-) -> Vec<ShownBlock<'a>> {
-    let part = |part: &'a BlockPart, kind: BlockKind| {
-        let link = part.link.as_deref();
+    exists: impl Fn(&str) -> bool,
+) -> Option<ShownBlock<'a>> {
+    let is_video = block.kind == HomeBlockKind::Video;
+    let part = |part: &'a BlockPart| {
+        let link = part.link.as_deref().filter(|link| is_video || exists(link));
         ShownPart {
             title: text(&part.title),
             text: text(&part.text),
             image: part.image.as_deref(),
             link,
-            site: link
-                .filter(|_| kind == BlockKind::Video)
-                .and_then(site_of_video),
+            site: link.filter(|_| is_video).and_then(site_of_video),
         }
     };
-    let blocks = blocks.iter().map(|block| ShownBlock {
+    let shown = ShownBlock {
         kind: block.kind,
+        number,
         title: text(&block.title),
         text: text(&block.text),
-        parts: block.parts.iter().map(|of| part(of, block.kind)).collect(),
-    });
-    let has_content = |block: &ShownBlock<'_>| {
-        let texts = [block.title, block.text];
-        block.kind == BlockKind::Newsletter
-            || !block.parts.is_empty()
-            || texts.iter().any(|text| !text.is_empty())
+        parts: block.parts.iter().map(part).collect(),
     };
-    blocks.filter(has_content).collect()
+    let is_empty = shown.parts.is_empty() && shown.title.is_empty() && shown.text.is_empty();
+    (!is_empty || block.kind == HomeBlockKind::Newsletter).then_some(shown)
 }
 
 #[cfg(test)]
 mod tests {
-    use super::*;
+    use serde_json::{from_value, json};
 
-    fn blocks(json: serde_json::Value) -> Vec<Block> {
-        serde_json::from_value(json).unwrap()
-    }
+    use super::*;
 
     fn german(texts: &Texts) -> &str {
         texts.get("de").map_or("", String::as_str)
@@ -83,16 +81,16 @@ mod tests {
 
     #[test]
     fn a_block_has_the_language_of_the_page() {
-        let blocks = blocks(serde_json::json!([
-            {"kind": "columns", "parts": [{"title": {"en": "Care", "de": "Pflege"}, "link": "/pages/care"}]},
-            {"kind": "collage"},
-            {"kind": "newsletter"},
-        ]));
-        let shown = shown(&blocks, german);
-        assert_eq!(shown.len(), 2);
-        assert_eq!(shown[0].parts[0].title, "Pflege");
-        assert_eq!(shown[0].parts[0].link, Some("/pages/care"));
-        assert_eq!(shown[1].kind, BlockKind::Newsletter);
+        let care = json!({"title": {"en": "Care", "de": "Pflege"}, "link": "/pages/care"});
+        let blocks = json!([{"kind": "columns", "parts": [care]}, {"kind": "collage"}, {"kind": "newsletter"}]);
+        let blocks: Vec<HomeBlock> = from_value(blocks).unwrap();
+        let show = |nth: usize, exists: bool| shown(&blocks[nth], nth, german, |_| exists);
+        let columns = show(0, true).unwrap();
+        assert_eq!(columns.parts[0].title, "Pflege");
+        assert_eq!(columns.parts[0].link, Some("/pages/care"));
+        assert_eq!(show(0, false).unwrap().parts[0].link, None);
+        assert_eq!(show(1, true), None);
+        assert!(show(2, true).is_some());
     }
 
     #[test]

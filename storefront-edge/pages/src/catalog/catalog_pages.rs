@@ -25,16 +25,16 @@ use time::OffsetDateTime;
 use super::{
     data_headers::set_data_headers,
     fragments::{Fragment, Fragments},
+    home::{self, Aisle},
     image_lookup,
     page_cache::{Page, PageCache, Rendered},
-    render::{self, Aisle, Content, Extras, RenderError},
+    render::{self, Content, Extras, RenderError},
     shipping_promise,
     source::Source,
 };
 use crate::{
     Shop, html, policy, security, shopify_links,
     site::Visit,
-    theme::templates::SMALL_PRICE,
     view::{self, PageRequest, View, split},
 };
 
@@ -83,6 +83,12 @@ pub(crate) async fn page(
     let Some(asked) = PageRequest::parse(&target, shop.pages.site.first_language()) else {
         return html::not_found(&shop);
     };
+    if let View::List(given) = &asked.view
+        && let Some(id) = view::collection(given)
+        && shop.pages.site.content.get().collection(id).is_none()
+    {
+        return html::not_found(&shop);
+    }
     let mut fragments = Fragments::new(&shop, first_extras(&shop, &asked));
     fetch_fragments(&mut fragments, &shop, &context, &asked);
     let (answer, product) = tokio::join!(
@@ -154,11 +160,13 @@ fn moved_category(shop: &Shop, asked: &PageRequest, answer: &Answer) -> Option<S
     };
     let (_, slug) = given.iter().find(|(name, _)| name == "category")?;
     let current = shop.pages.site.brand().profile.moved_category(slug)?;
-    let pairs = given.iter().map(|(name, value)| match name.as_str() {
+    let path = view::collection(given).map_or("/products".to_owned(), view::collection_page);
+    let pairs = given.iter().filter(|(name, _)| view::LIST.contains(&name.as_str()));
+    let pairs = pairs.map(|(name, value)| match name.as_str() {
         "category" => (name.as_str(), current.as_str()),
         name => (name, value.as_str()),
     });
-    is_empty_list(answer).then(|| format!("/products?{}", view::query(pairs)))
+    is_empty_list(answer).then(|| format!("{path}?{}", view::query(pairs)))
 }
 
 fn is_empty_list(answer: &Answer) -> bool {
@@ -282,7 +290,8 @@ fn first_extras(shop: &Shop, asked: &PageRequest) -> Extras {
         image: None,
     };
     Extras {
-        aisles: categories.top.iter().map(aisle).collect(),
+        aisles: home::categories(&categories).map(aisle).collect(),
+        home_version: Some(shop.pages.site.content.changes()),
         ..Extras::default()
     }
 }
@@ -315,27 +324,27 @@ fn fetch_fragments(
             });
         }
         View::Home => {
-            let aisles = aisles(shop.clone(), context.clone());
-            fragments.fetch(Fragment::Aisles, aisles, |extras, aisles| {
-                extras.aisles = aisles;
-            });
-            let small = format!(
-                "{}?max_price={SMALL_PRICE}&sort=price_desc&limit=4",
-                paths::PRODUCTS
-            );
-            let small = products(shop, context, view::in_language(small, language));
-            fragments.fetch(
-                Fragment::SmallProducts,
-                small,
-                |extras, (page, source): (ProductPage, _)| {
-                    extras.sources.extend(source);
-                    extras.small = page.items;
-                    // Until the catalog has renewed its index, it compares the products' own prices.
-                    extras.small.retain(|item| {
-                        item.sale_price.unwrap_or(item.price).amount() <= SMALL_PRICE
-                    });
-                },
-            );
+            let site = &shop.pages.site;
+            let content = site.content.get();
+            let layout = content.layout(&site.brand().profile);
+            if home::shows_categories(&layout) {
+                let aisles = aisles(shop.clone(), context.clone());
+                fragments.fetch(Fragment::Aisles, aisles, |extras, aisles| {
+                    extras.aisles = aisles;
+                });
+            }
+            for id in home::collections(&layout, &content) {
+                let path = format!("{}?limit={}", view::collection_products(&id), home::ROW);
+                let row = products(shop, context, view::in_language(path, language));
+                fragments.fetch(
+                    Fragment::Collections,
+                    row,
+                    move |extras, (page, source): (ProductPage, _)| {
+                        extras.sources.extend(source);
+                        extras.collections.insert(id, page);
+                    },
+                );
+            }
         }
         View::Seller(id) => {
             let goods = format!("{}?seller={id}&limit={SELLER_GOODS}", paths::PRODUCTS);
@@ -423,7 +432,7 @@ async fn aisles(shop: Shop, context: CallContext) -> Result<Option<Vec<Aisle>>, 
             image: newest.and_then(|page| page.items.into_iter().next()?.image),
         })
     };
-    try_join_all(categories.top.iter().map(aisle))
+    try_join_all(home::categories(&categories).map(aisle))
         .await
         .map(Some)
 }
@@ -471,6 +480,7 @@ impl PageCache {
         let stock_as_of = self.stock.as_of();
         let shows_current_stock = self.stock.is_current(now);
         let brand = self.site.brand();
+        let menu_version = self.site.menu_version();
         let stale_since = if let Source::Stale { received, .. } = &source {
             Some(*received)
         } else {
@@ -511,6 +521,7 @@ impl PageCache {
                 source,
                 extras,
                 brand,
+                menu_version,
                 skus,
                 stock_version,
                 stock_as_of,

@@ -33,7 +33,7 @@ const RETRY: Duration = Duration::from_secs(5);
 pub(super) enum Fragment {
     Categories,
     Aisles,
-    SmallProducts,
+    Collections,
     SellerGoods,
     Related,
     Reviews,

@@ -55,6 +55,7 @@ pub(super) struct Page {
     pub(crate) source: Source,
     pub(super) extras: Arc<Extras>,
     pub(crate) brand: Arc<Brand>,
+    pub(super) menu_version: u64,
     /// The SKUs whose stock the page shows.
     pub(super) skus: Vec<Bucket>,
     pub(super) stock_version: Version,
@@ -175,6 +176,8 @@ impl PageCache {
             is_outdated: !is_usable(&page.source)
                 || !page.extras.sources.iter().all(is_usable)
                 || !self.site.has(&page.brand)
+                || page.menu_version != self.site.menu_version()
+                || page.extras.home_version.is_some_and(|version| version != self.site.content.changes())
                 || page.extras.retry_at.is_some_and(|at| now >= at),
             has_other_stock: self
                 .stock

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, time::Instant};
 
 use catalog_api::{
-    Category, Image, ListItem, OptionFacet, PageDetails, Product, ProductPage, Related, ReviewPage,
+    ListItem, OptionFacet, PageDetails, Product, ProductPage, Related, ReviewPage,
     Seller, ShopProfile, ValueFacet, VariantStock,
 };
 use minijinja::{Value as Values, context, value::Serde};
@@ -13,10 +13,11 @@ use serde_json::{Map, Value, json};
 use storefront_edge_gateway::stock::LiveStock;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use super::{blocks, choice, sections, source::Source, structured};
+use super::{choice, home::{self, Aisle}, sections, source::Source, structured};
 use crate::{
     analytics::Event,
     categories::Categories,
+    navigation::CONTACT,
     policy,
     site::{self, Site, Visit},
     view::{self, Language, Selection, View},
@@ -31,13 +32,6 @@ pub(super) struct Content {
     pub(super) hash: Option<blake3::Hash>,
 }
 
-/// A category with the image of its newest product.
-#[derive(Clone, Debug, Serialize)]
-pub(super) struct Aisle {
-    pub(super) category: Category,
-    pub(super) image: Option<Image>,
-}
-
 /// Further content of the home page and of a product's page.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Extras {
@@ -49,7 +43,10 @@ pub(crate) struct Extras {
     /// The product of a page with reviews.
     pub(super) product: Option<Product>,
     pub(super) aisles: Vec<Aisle>,
-    pub(super) small: Vec<ListItem>,
+    /// The first products of the collections on the home page, by id.
+    pub(super) collections: BTreeMap<String, ProductPage>,
+    /// The version of the blocks for which the home page has asked for its fragments.
+    pub(super) home_version: Option<u64>,
     /// Some products of the seller whose page this is.
     pub(crate) goods: Vec<ListItem>,
     /// The responses with the products of the fragments. The page is outdated when one of them is.
@@ -136,32 +133,31 @@ pub(super) fn render(
         }
         View::Home => {
             let page: ProductPage = serde_json::from_slice(source)?;
-            let brand = site.brand();
-            let first = site.first_language();
-            let blocks = blocks::shown(&brand.profile.blocks, |texts| {
-                site::text(texts, visit.language, first).unwrap_or_default()
-            });
-            (
-                "home.html",
-                context! {
-                    page => Serde(&page), aisles => Serde(&extras.aisles), small => Serde(&extras.small), blocks => Serde(&blocks)
-                },
-            )
+            let content = home::content(site, visit.language, &page, &extras.aisles, &extras.collections);
+            ("home.html", content)
         }
         View::List(given) => {
             // Search engines see one page for each category, without its filters.
             if let Some((_, category)) = given.iter().find(|(name, _)| name == "category") {
                 address = format!("{address}?category={}", view::encode(category));
             }
-            (
-                "list.html",
-                list_page(
-                    &serde_json::from_slice(source)?,
-                    given,
-                    &categories,
-                    visit.language,
-                ),
-            )
+            let shop_content = site.content.get();
+            let collection = view::collection(given)
+                .map(|id| shop_content.collection(id).ok_or(RenderError::NoSuchPage))
+                .transpose()?;
+            let own = |texts| {
+                site::text(texts, visit.language, site.first_language()).unwrap_or_default()
+            };
+            let collection = collection.map(|collection| ShownCollection {
+                id: &collection.id,
+                title: own(&collection.title),
+                text: own(&collection.text),
+                image: collection.image.as_deref(),
+                path: view::collection_page(&collection.id),
+            });
+            let page: ProductPage = serde_json::from_slice(source)?;
+            let list = list_page(&page, given, &categories, visit.language, collection);
+            ("list.html", list)
         }
         View::Seller(_) => {
             let seller: Seller = serde_json::from_slice(source)?;
@@ -176,6 +172,9 @@ pub(super) fn render(
                 return Err(RenderError::NoSuchPage);
             }
             ("ranking.html", context! {})
+        }
+        View::Own(name) if name == CONTACT && site.brand().has_contact_page() => {
+            ("contact.html", context! {})
         }
         View::Own(name) => {
             let profile: ShopProfile = serde_json::from_slice(source)?;
@@ -321,11 +320,21 @@ fn option_label(option: &str, page: &ProductPage) -> String {
     }
 }
 
+#[derive(Serialize)]
+struct ShownCollection<'a> {
+    id: &'a str,
+    title: &'a str,
+    text: &'a str,
+    image: Option<&'a str>,
+    path: String,
+}
+
 fn list_page(
     page: &ProductPage,
     given: &[(String, String)],
     categories: &Categories,
     language: Language,
+    collection: Option<ShownCollection<'_>>,
 ) -> Values {
     let value = |name: &str| {
         given
@@ -365,19 +374,27 @@ fn list_page(
         .iter()
         .map(|seller| (&seller.value, &seller.label))
         .collect();
+    // As a step of the path, a collection also has its title in a merchant's older template.
+    let steps = collection.iter().map(|shown| json!({"slug": "", "name": shown.title}));
+    let steps: Vec<Value> = steps.chain(crumbs.iter().map(|category| json!(category))).collect();
+    let collection = match &collection {
+        Some(shown) => context! { collection => Serde(shown) },
+        None => context! {},
+    };
     context! {
         page => Serde(page),
         given => Serde(given),
         asked => Serde(&asked),
         q => value("q"),
         section => crumbs.first().map(|category| category.slug.as_str()),
-        crumbs => Serde(&crumbs),
+        crumbs => Serde(&steps),
         below => Serde(&below),
         facets => Serde(&facets),
         seller_names => Serde(seller_names),
         option_labels => Serde(option_labels),
         min_price => Serde(price("min_price")),
         max_price => Serde(price("max_price")),
+        ..collection
     }
 }
 

@@ -15,8 +15,9 @@ use texts::xml;
 
 use crate::{
     Shop, html,
+    navigation::CONTACT,
     site::{Site, Visit},
-    view::{Language, encode},
+    view::{self, Language, encode},
 };
 
 /// Search engines read these files about once a day.
@@ -190,10 +191,14 @@ pub(super) async fn sitemap(
             .get()
             .slugs()
             .for_each(|slug| add(&format!("/products?category={}", encode(slug))));
-        site.brand()
-            .profile
-            .pages
-            .keys()
+        for collection in &site.content.get().collections {
+            add(&view::collection_page(&collection.id));
+        }
+        let brand = site.brand();
+        let pages = brand.profile.pages.keys().map(String::as_str);
+        pages
+            .filter(|page| brand.lists_page(page))
+            .chain(brand.has_contact_page().then_some(CONTACT))
             .for_each(|page| add(&format!("/pages/{page}")));
     } else {
         return html::not_found(&shop);

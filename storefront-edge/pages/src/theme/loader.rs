@@ -34,6 +34,8 @@ struct Pages {
 
 pub struct Theme {
     pub(crate) style: String,
+    /// A merchant's older style sheet would show that menu beside the other one.
+    pub(crate) has_phone_menu: bool,
     pub(super) assets: Arc<OwnAssets>,
     pub(crate) images: Arc<Images>,
     languages: BTreeMap<Language, Pages>,
@@ -142,6 +144,7 @@ impl Theme {
             );
         }
         Ok(Self {
+            has_phone_menu: style.contains(".phone-menu"),
             style,
             assets,
             images,

@@ -23,9 +23,6 @@ use super::{
 };
 use crate::{cost, view};
 
-/// Highest price of the home page's row of small things, in minor units: $50.00, or ¥5,000.
-pub(crate) const SMALL_PRICE: i64 = 5_000;
-
 /// Search engines show about this much of a description.
 const DESCRIPTION_CHARS: usize = 160;
 
@@ -88,7 +85,6 @@ pub(super) fn environment(
     });
     environment.add_global("base", base);
     environment.add_global("direction", phrases.direction());
-    environment.add_global("small_price", SMALL_PRICE);
     environment.add_global("demo_banner", DEMO_BANNER);
     for asset in &assets::ALL {
         environment.add_global(asset.global, asset.path());
@@ -166,9 +162,10 @@ fn list_link(base: &str, given: &Pairs, changes: &Kwargs) -> Result<String, Erro
         Error::new(ErrorKind::InvalidOperation, "no parameter of a list").with_source(error)
     })?;
     let query = view::query(pairs.iter().map(|(name, value)| (*name, value.as_str())));
+    let path = view::collection(given).map_or("/products".to_owned(), view::collection_page);
     Ok(if query.is_empty() {
-        format!("{base}/products")
+        format!("{base}{path}")
     } else {
-        format!("{base}/products?{query}")
+        format!("{base}{path}?{query}")
     })
 }
