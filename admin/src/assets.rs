@@ -62,6 +62,14 @@ pub(crate) async fn asset(Path(name): Path<String>) -> Response {
             "text/javascript; charset=utf-8",
             include_str!("../assets/product.js"),
         ),
+        "editor.js" => (
+            "text/javascript; charset=utf-8",
+            include_str!("../assets/editor.js"),
+        ),
+        "content.js" => (
+            "text/javascript; charset=utf-8",
+            include_str!("../assets/content.js"),
+        ),
         "discount.js" => (
             "text/javascript; charset=utf-8",
             include_str!("../assets/discount.js"),

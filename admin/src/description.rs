@@ -1,4 +1,4 @@
-//! Converts a product description from Markdown to HTML. Pure.
+//! Converts a description or a page from Markdown to HTML. Pure.
 
 use minijinja::HtmlEscape;
 use pulldown_cmark::{CowStr, Event, HeadingLevel, Parser, Tag, TagEnd};
@@ -6,10 +6,14 @@ use pulldown_cmark::{CowStr, Event, HeadingLevel, Parser, Tag, TagEnd};
 /// The catalog accepts no longer request, and Markdown can grow 26-fold as HTML.
 pub(crate) const MAX_BYTES: usize = 1024 * 1024;
 
-/// Returns whether a text has tags. The catalog removes the dangerous ones.
+/// Returns whether a text has tags, unlike `<ada@shop.example>`. The catalog removes the dangerous ones.
 fn is_html(text: &str) -> bool {
-    let mut after = text.split('<').skip(1);
-    after.any(|rest| rest.starts_with(|c: char| c.is_ascii_alphabetic() || matches!(c, '/' | '!')))
+    text.split('<').skip(1).any(|rest| {
+        let after_name = rest.trim_start_matches(|c: char| c.is_ascii_alphanumeric());
+        let is_start_tag = rest.starts_with(|c: char| c.is_ascii_alphabetic())
+            && after_name.starts_with(|c: char| c.is_whitespace() || matches!(c, '/' | '>'));
+        is_start_tag || rest.starts_with(['/', '!'])
+    })
 }
 
 /// The title of the page is its first heading.
@@ -111,6 +115,13 @@ mod tests {
         ] {
             assert_eq!(html(text), text);
         }
+    }
+
+    #[test]
+    fn an_email_address_in_angle_brackets_is_no_tag() {
+        let html = html("Write to <ada@shop.example>.\n\nThank you.");
+        assert!(html.ends_with("<p>Thank you.</p>"), "{html}");
+        assert!(html.contains("ada@shop.example"), "{html}");
     }
 
     #[test]

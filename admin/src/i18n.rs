@@ -22,7 +22,7 @@ macro_rules! areas {
 }
 
 areas! {
-    "common", "country", "customers", "deliveries", "discounts", "drafts", "fields", "home", "import", "labels", "ledger", "messages", "operations", "orders",
+    "common", "content", "country", "customers", "deliveries", "discounts", "drafts", "fields", "home", "import", "labels", "ledger", "messages", "operations", "orders",
     "problems", "products", "redirects", "refusals", "sales", "scripts", "sellers", "settings", "shopify", "staff", "stock", "taxes", "theme",
 }
 

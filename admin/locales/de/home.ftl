@@ -93,7 +93,7 @@ setup-shipping-hint = Ein neuer Shop versendet kostenlos. Legen Sie Preise oder 
 setup-taxes = Steuern einrichten
 setup-taxes-hint = Diese Länder Ihrer Märkte haben keinen Steuersatz: { $countries }. Legen Sie einen an, auch mit 0 %, oder löschen Sie den Markt.
 setup-legal = Rechtstexte veröffentlichen
-setup-legal-hint = Fügen Sie AGB, Datenschutzerklärung und Rückgabebedingungen hinzu.
+setup-legal-hint = Es fehlen noch: { $pages }.
 setup-mail = Mailserver verbinden
 setup-mail-hint = Der Shop erreicht seinen Mailserver nicht, daher erhalten Kunden keine E-Mails. Prüfen Sie SMTP_URL in den Einstellungen des Servers.
 

@@ -6,7 +6,7 @@ script-keep-yours = Speichern Sie erneut, um Ihre Fassung zu behalten.
 script-no-answer = Das Dashboard antwortet nicht
 script-check-connection = Ihre Änderungen sind noch da. Prüfen Sie die Verbindung und versuchen Sie es noch einmal.
 
-## product.js
+## editor.js, product.js and content.js
 
 script-format = Format
 script-heading = Überschrift
@@ -18,6 +18,7 @@ script-link = Link
 script-link-address = Adresse des Links
 script-link-example = https://… und Eingabetaste
 script-done = Fertig
+script-upload-image = Bild hochladen
 script-not-taken = Der Shop hat es nicht angenommen. Versuchen Sie es noch einmal.
 script-upload-later = Der Shop antwortet nicht. Öffnen Sie diese Seite erneut, um fortzufahren.
 script-uploaded = Die Bilder sind hochgeladen. Sie sehen sie nach dem Speichern.

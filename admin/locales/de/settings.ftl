@@ -63,49 +63,9 @@ settings-banner-hint = Neben der Überschrift der Startseite, auf 3:2 zugeschnit
 settings-option-names = Übersetzungen von Optionen
 settings-option-names-hint = Übersetzen Sie Namen und Werte von Produktoptionen. Die üblichen deutschen sind eingebaut.
 settings-option-or-value = Name oder Wert der Option
-settings-menu = Menü
-settings-title-in = Titel, { $language }
-settings-link-empty-no-entry = Link (leer: kein Eintrag)
-settings-text-html = Text (HTML)
-settings-add-page = Seite hinzufügen
-settings-add-your-terms = AGB hinzufügen
-settings-customers-in-eu-get = Kunden in der EU erhalten sie mit der E-Mail zu jeder Bestellung, und alle finden sie unter /pages/terms.
-settings-add-privacy = Datenschutzerklärung hinzufügen
-settings-add-returns = Rückgabebedingungen hinzufügen
-settings-checkout-links-page = Die Kasse und die Fußzeile verlinken diese Seite.
-settings-add-imprint = Impressum hinzufügen
-settings-imprint-needed = Shops in der EU müssen angeben, wer sie betreibt. Die Fußzeile verlinkt diese Seite.
-settings-confirm-right-of-withdrawal = Widerrufsbelehrung bestätigen
-settings-customers-in-eu-get-this = Kunden in der EU erhalten diesen Text mit der E-Mail zu jeder Bestellung. Er ist das Muster der Richtlinie 2011/83/EU. Ersetzen Sie die Angaben in Klammern und lassen Sie den Text anwaltlich prüfen. Ohne ihn können Kunden zwölf Monate länger widerrufen.
-settings-html-in = Text (HTML), { $language }
-settings-publish = Veröffentlichen
 
-## home_blocks.html
-
-settings-block = Block { $number }
-settings-new-block = Neuer Block
-settings-kind = Art
-settings-remove-this-block = Diesen Block entfernen
 settings-none = Keine
-settings-picture-with-text = Bild mit Text
-settings-columns = Spalten
-settings-collage = Collage
-settings-video = Video
-settings-form-for-newsletter = Newsletter-Formular
-settings-position = Position
-settings-headline = Überschrift
-settings-part = Teil { $number }
-settings-address-of-picture = Adresse eines Bildes
-settings-link-or-address = Link oder Adresse des Videos
 settings-text = Text
-settings-blocks-of-home-page = Blöcke der Startseite und Newsletter
-settings-home-page-shows-these = Die Startseite zeigt diese Blöcke unter den neuen Produkten. Leere Teile verschwinden. Nach dem Speichern ist Platz für weitere.
-settings-picture-for-block = Bild für einen Block
-settings-copy-this-address-into = Kopieren Sie diese Adresse in einen Block
-settings-blocks-of-home-page-text = Blöcke der Startseite
-settings-show-form-for-newsletter = Newsletter-Formular am Ende jeder Seite anzeigen
-settings-save-blocks = Blöcke speichern
-settings-addresses-for-newsletter = Newsletter-Adressen
 
 ## front_end.html
 

@@ -93,7 +93,7 @@ setup-shipping-hint = A new shop ships for free. Set the prices or delivery time
 setup-taxes = Set up taxes
 setup-taxes-hint = These countries of your markets have no tax rate: { $countries }. Add one, even of 0%, or delete the market.
 setup-legal = Publish your legal pages
-setup-legal-hint = Add your terms, privacy policy and return policy.
+setup-legal-hint = Still missing: { $pages }.
 setup-mail = Connect a mail server
 setup-mail-hint = The shop cannot connect to its mail server, so customers get no emails. Check SMTP_URL in the server’s settings.
 

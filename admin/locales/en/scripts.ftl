@@ -6,7 +6,7 @@ script-keep-yours = Save again to keep yours.
 script-no-answer = The dashboard is not responding
 script-check-connection = Your changes are still here. Check the connection, and try again.
 
-## product.js
+## editor.js, product.js and content.js
 
 script-format = Format
 script-heading = Heading
@@ -18,6 +18,7 @@ script-link = Link
 script-link-address = Link URL
 script-link-example = https://... and Enter
 script-done = Done
+script-upload-image = Upload an image
 script-not-taken = The upload failed. Try again.
 script-upload-later = The shop is not responding. Open this page again to continue.
 script-uploaded = The images are uploaded. You see them after you save.

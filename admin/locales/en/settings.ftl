@@ -63,49 +63,9 @@ settings-banner-hint = Beside the headline of the home page, cropped to 3:2.
 settings-option-names = Option translations
 settings-option-names-hint = Translate the names and values of product options, such as Size or Moss. Common German ones are built in.
 settings-option-or-value = Option name or value
-settings-menu = Menu
-settings-title-in = Title, { $language }
-settings-link-empty-no-entry = Link (empty: no entry)
-settings-text-html = Text (HTML)
-settings-add-page = Add page
-settings-add-your-terms = Add your terms
-settings-customers-in-eu-get = Customers in the EU get them with the email about each order, and everybody finds them at /pages/terms.
-settings-add-privacy = Add your privacy policy
-settings-add-returns = Add your return policy
-settings-checkout-links-page = The checkout and the footer link to this page.
-settings-add-imprint = Add your legal notice
-settings-imprint-needed = Shops in the EU must say who runs them. The footer links to this page.
-settings-confirm-right-of-withdrawal = Confirm the right of withdrawal
-settings-customers-in-eu-get-this = Customers in the EU get this text with the email about each order. It is the model of Directive 2011/83/EU. Replace what is in brackets, and let a lawyer confirm the text. Without it, customers can withdraw for another twelve months.
-settings-html-in = Text (HTML), { $language }
-settings-publish = Publish
 
-## home_blocks.html
-
-settings-block = Block { $number }
-settings-new-block = New block
-settings-kind = Type
-settings-remove-this-block = Remove this block
 settings-none = None
-settings-picture-with-text = Image with text
-settings-columns = Columns
-settings-collage = Collage
-settings-video = Video
-settings-form-for-newsletter = Newsletter signup
-settings-position = Position
-settings-headline = Headline
-settings-part = Part { $number }
-settings-address-of-picture = Image URL
-settings-link-or-address = Link or video URL
 settings-text = Text
-settings-blocks-of-home-page = Home page blocks and newsletter
-settings-home-page-shows-these = The home page shows these blocks below the new products. Empty parts disappear. Save to get room for more.
-settings-picture-for-block = Image for a block
-settings-copy-this-address-into = Copy this URL into a block
-settings-blocks-of-home-page-text = Home page blocks
-settings-show-form-for-newsletter = Show the newsletter signup in the footer
-settings-save-blocks = Save blocks
-settings-addresses-for-newsletter = Newsletter subscribers
 
 ## front_end.html
 

@@ -157,7 +157,7 @@ impl Sender<'_> {
                 let UploadedPicture { src } =
                     Resource::new(&Method::POST, path, &answer).parse()?;
                 let src = utf8_percent_encode(&src, NON_ALPHANUMERIC);
-                return Ok(format!("/settings?done=saved&picture={src}#blocks"));
+                return Ok(format!("/content?picture={src}"));
             }
         }
         if path.starts_with(BRAND_IMAGES) {

@@ -92,6 +92,10 @@ impl PageQuery {
                 .extend_pairs(query)
                 .finish(),
         );
+        // For a page whose query also has parameters of another request.
+        let cursor = self.get("cursor").map(encoded);
+        let paging = cursor.map(|cursor| format!("&cursor={cursor}"));
+        values.insert("paging".to_owned(), paging.unwrap_or_default());
         // Programs can choose times instead of days, which have no time before.
         values.insert("compared".to_owned(), String::new());
         if let Some(days) = self.days() {

@@ -84,6 +84,11 @@ const CHECKOUT: (&str, &str) = ("checkout", "checkout-settings");
 const LOCAL_RATES: (&str, &str) = ("local", "local-tax-rates");
 const MAIL_SERVER: (&str, &str) = ("mail_server", "mail-server");
 const CATEGORIES: (&str, &str) = ("categories", "categories");
+const COLLECTIONS: (&str, &str) = ("collections", "collections");
+/// With the shop's pages, these are what a link can lead to.
+const LINK_TARGETS: &[(&str, &str)] = &[COLLECTIONS, CATEGORIES];
+/// They decide which legal pages a shop needs, and fill in their templates.
+const LEGAL: &[(&str, &str)] = &[MARKETS, ("business", "business")];
 const CARD_TOTALS: (&str, &str) = ("card_totals", "gift-card-totals");
 /// Has the locations of the whole stock. It is the page after the last SKU, because the figures of a
 /// shelf would wait for two quorums of the inventory.
@@ -278,6 +283,22 @@ pub(crate) const ALL: &[Page] = &[
         ],
     ),
     page("/categories", "categories.html", Some("categories"), &[]),
+    page("/collections", "collections.html", Some("collections"), &[]),
+    page(
+        "/collections/{id}",
+        "collection.html",
+        Some("collections/{id}"),
+        &[
+            CATEGORIES,
+            ("members", "collections/{id}/products?limit=50{paging}"),
+            ("found", "products?q={q}&limit=20"),
+        ],
+    ),
+    page("/content", "home_page.html", Some("shop/home-page"), LINK_TARGETS),
+    page("/content/menus", "menus.html", Some("shop/menus"), LINK_TARGETS),
+    page("/content/pages", "pages.html", Some("shop"), &[MARKETS]),
+    page("/content/pages/{id}", "page.html", Some("shop"), LEGAL),
+    page("/content/new-page", "page.html", Some("shop"), LEGAL),
     page(REDIRECTS, "redirects.html", Some("redirects?{query}"), &[]),
     page(
         STOCK,

@@ -287,35 +287,6 @@ async fn nobody_reads_messages_for_programs() {
 }
 
 #[tokio::test]
-async fn a_merchant_confirms_the_model_for_withdrawal() {
-    let profile = json!({"name": "Lamps", "languages": ["en", "de"], "pages": {}});
-    let shop = Shop::start(&[("GET shop", 200, profile.clone())]).await;
-    let page = shop.open("/settings").await;
-    for part in [
-        "You have the right to withdraw from this contract within 14 days",
-        "Sie haben das Recht, binnen vierzehn Tagen",
-        "[NAME, ADDRESS AND E-MAIL ADDRESS OF THE SHOP]",
-    ] {
-        page.has(part);
-    }
-    let typed = [
-        ("pages/withdrawal/title/en", "Withdrawal"),
-        ("pages/withdrawal/text/en", "<p>14 days</p>"),
-    ];
-    shop.submit_on(&page, "/do/shop", &typed).await;
-    let got = shop.got("PATCH shop").unwrap();
-    assert_eq!(got["pages"]["withdrawal"]["text"]["en"], "<p>14 days</p>");
-
-    let mut published = profile;
-    published["pages"]["withdrawal"] =
-        json!({"title": {"en": "Withdrawal"}, "text": {"en": "<p>14 days</p>"}});
-    let shop = Shop::start(&[("GET shop", 200, published)]).await;
-    let page = shop.open("/settings").await;
-    assert!(!page.text.contains("OF THE SHOP]"), "{page}");
-    page.has("14 days");
-}
-
-#[tokio::test]
 async fn a_wrong_product_file_is_no_dead_end() {
     let refused =
         json!([{"line": 0, "file": "file", "column": "file", "reason": "the file is a picture"}]);

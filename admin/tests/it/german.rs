@@ -44,7 +44,7 @@ async fn pages_follow_the_browser() {
         ("/stock", "Lagerort"),
         ("/discounts/new", "Testwarenkorb"),
         ("/customers", "Gäste"),
-        ("/settings", "Widerrufsbelehrung bestätigen"),
+        ("/content/pages", "Widerrufsbelehrung"),
         ("/settings/markets/new", "Nachnahme"),
         ("/settings/webhooks/new", "Paket versendet"),
         ("/settings/staff", "Kundendienst"),

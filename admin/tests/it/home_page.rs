@@ -7,40 +7,39 @@ use crate::shop::Shop;
 #[tokio::test]
 async fn staff_move_add_and_remove_blocks() {
     let care = json!({"kind": "columns", "title": {"en": "Care"}, "parts": [{"title": {"en": "Wool"}}, {"title": {"en": "Oak"}}]});
-    let profile =
-        json!({"name": "Lamps", "languages": ["en"], "blocks": [care, {"kind": "newsletter"}]});
-    let shop = Shop::start(&[("GET shop", 200, profile)]).await;
-    let mut page = shop.open("/settings").await;
-    let (_, blocks) = page.text.split_once("id=\"blocks\"").unwrap();
-    page.text = blocks.to_owned();
-    page.has("value=\"#1\"");
+    let blocks = json!([{"kind": "banner"}, care, {"kind": "products", "collection": "sale"}]);
+    let shop = Shop::start(&[
+        ("GET shop", 200, json!({"name": "Lamps", "languages": ["en"]})),
+        ("GET shop/home-page", 200, json!({"blocks": blocks})),
+    ])
+    .await;
+    let page = shop.open("/content").await;
+    page.has("value=\"#2\"");
     let typed = [
-        // The second block moves to the first place.
-        ("_place1", "#1"),
-        ("blocks/$place0/parts/#0/title/en", ""),
-        ("blocks/$place2/kind:text", "video"),
-        ("blocks/$place2/parts/#0/title/en", "Our workshop"),
-        ("blocks/$place2/parts/#0/link", "https://vimeo.com/1"),
-        ("newsletter_in_footer:flag", "true"),
+        // The third block moves to the first place.
+        ("_block2", "#2"),
+        ("blocks/$block0/parts/#0/link", "/products"),
+        ("blocks/$block0/parts/#0/title/en", "Shop now"),
+        ("blocks/$block1/parts/#0/remove:text!", ""),
+        ("blocks/#9999/kind", "categories"),
     ];
-    let saved = shop.submit_on(&page, "/do/shop", &typed).await;
-    assert_eq!(saved.location(), "/settings?done=saved", "{saved}");
-    let got = shop.got("PATCH shop").unwrap();
-    let video = json!({"title": {"en": "Our workshop"}, "link": "https://vimeo.com/1"});
+    let saved = shop.submit_on(&page, "/do/shop/home-page", &typed).await;
+    assert_eq!(saved.location(), "/content?done=saved", "{saved}");
     let expected = json!([
-        {"kind": "newsletter"},
+        {"kind": "products", "collection": "sale"},
+        {"kind": "banner", "parts": [{"title": {"en": "Shop now"}, "link": "/products"}]},
         {"kind": "columns", "title": {"en": "Care"}, "parts": [{"title": {"en": "Oak"}}]},
-        {"kind": "video", "parts": [video]},
+        {"kind": "categories"},
     ]);
-    assert_eq!(got["blocks"], expected);
-    assert_eq!(got["newsletter_in_footer"], true);
+    assert_eq!(shop.got("PUT shop/home-page").unwrap()["blocks"], expected);
 
     let typed = [
-        ("blocks/$place0/kind:text!", ""),
-        ("blocks/$place1/kind:text!", ""),
+        ("blocks/$block0/remove:text!", ""),
+        ("blocks/$block1/remove:text!", ""),
+        ("blocks/$block2/remove:text!", ""),
     ];
-    shop.submit_on(&page, "/do/shop", &typed).await;
-    assert_eq!(shop.got("PATCH shop").unwrap()["blocks"], json!([]));
+    shop.submit_on(&page, "/do/shop/home-page", &typed).await;
+    assert_eq!(shop.got("PUT shop/home-page").unwrap()["blocks"], json!([]));
 }
 
 #[tokio::test]

@@ -7,6 +7,7 @@ mod api_document;
 mod assistants;
 mod balances;
 mod billing;
+mod content;
 mod country;
 mod deliveries;
 mod discounts;

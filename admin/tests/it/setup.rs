@@ -50,7 +50,7 @@ async fn the_checklist_follows_the_state_of_the_shop() {
     shop.open("/settings/messages").await.has("SMTP_URL");
 
     let page = json!({"title": {"en": "Title"}, "text": {"en": "Text"}});
-    let pages = json!({"terms": page, "privacy": page, "returns": page});
+    let pages = json!({"terms": page, "privacy": page, "returns": page, "shipping": page});
     let market = json!({"id": "us", "default_country": "US", "ways_to_pay": {"bank_transfer": {"is_on": true}}});
     let steps: [(&str, &str, Value); 9] = [
         (
