@@ -9,7 +9,11 @@ async fn staff_move_add_and_remove_blocks() {
     let care = json!({"kind": "columns", "title": {"en": "Care"}, "parts": [{"title": {"en": "Wool"}}, {"title": {"en": "Oak"}}]});
     let blocks = json!([{"kind": "banner"}, care, {"kind": "products", "collection": "sale"}]);
     let shop = Shop::start(&[
-        ("GET shop", 200, json!({"name": "Lamps", "languages": ["en"]})),
+        (
+            "GET shop",
+            200,
+            json!({"name": "Lamps", "languages": ["en"]}),
+        ),
         ("GET shop/home-page", 200, json!({"blocks": blocks})),
     ])
     .await;

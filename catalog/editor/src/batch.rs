@@ -2,7 +2,10 @@
 
 use axum::extract::State;
 use catalog_api::{messages, paths::admin as paths};
-use catalog_products::{collections::folded_tag, response::{Answer, database_error}};
+use catalog_products::{
+    collections::folded_tag,
+    response::{Answer, database_error},
+};
 use http::StatusCode;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -114,7 +117,12 @@ async fn one(
             json!({"tags": ([&saved.record.tags[..], &batch.values.tags].concat())})
         }
         BatchAction::Untag => {
-            let removed: Vec<String> = batch.values.tags.iter().map(|tag| folded_tag(tag)).collect();
+            let removed: Vec<String> = batch
+                .values
+                .tags
+                .iter()
+                .map(|tag| folded_tag(tag))
+                .collect();
             let mut tags = saved.record.tags.clone();
             tags.retain(|tag| !removed.contains(&folded_tag(tag)));
             json!({"tags": tags})

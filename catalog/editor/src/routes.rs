@@ -96,8 +96,15 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(batch::batch))
         .routes(routes!(categories::list, categories::create))
         .routes(routes!(categories::change))
-        .routes(routes!(collections::list_collections, collections::create_collection))
-        .routes(routes!(collections::show_collection, collections::change_collection, collections::delete_collection))
+        .routes(routes!(
+            collections::list_collections,
+            collections::create_collection
+        ))
+        .routes(routes!(
+            collections::show_collection,
+            collections::change_collection,
+            collections::delete_collection
+        ))
         .routes(routes!(collections::set_collection_image))
         .routes(routes!(collections::list_collection_products))
         .routes(routes!(

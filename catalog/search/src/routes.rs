@@ -10,9 +10,9 @@ use axum::{
     routing::{get, post},
 };
 use catalog_api::{
-    Branding, BrandingWithTheme, CatalogChange, Category, Collection, Goods, GoodsRequest, Layout, MAX_PRICE_SKUS,
-    PriceQuotes, PricesRequest, ProductDetails, ProductNames, ProductPage, ShopProfile, messages,
-    paths,
+    Branding, BrandingWithTheme, CatalogChange, Category, Collection, Goods, GoodsRequest, Layout,
+    MAX_PRICE_SKUS, PriceQuotes, PricesRequest, ProductDetails, ProductNames, ProductPage,
+    ShopProfile, messages, paths,
 };
 use catalog_products::{
     collections::CollectionFields,
@@ -136,7 +136,14 @@ async fn search_page(
     }
     let found = catalog.search(move |snapshot, stock| {
         let collection = collection.as_ref();
-        search::products(snapshot, stock, &query, collection, cursor.as_ref(), limit as usize)
+        search::products(
+            snapshot,
+            stock,
+            &query,
+            collection,
+            cursor.as_ref(),
+            limit as usize,
+        )
     });
     let page = found.await?.map_err(|error| {
         tracing::error!(error = format!("{error:#}"), "a search failed");

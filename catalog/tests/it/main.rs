@@ -4,6 +4,7 @@
 
 mod admin;
 mod brand;
+mod collections;
 mod demo;
 mod export;
 mod front_end;

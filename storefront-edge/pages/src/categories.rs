@@ -2,7 +2,10 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
-use std::sync::{Arc, PoisonError, RwLock, atomic::{AtomicU64, Ordering}};
+use std::sync::{
+    Arc, PoisonError, RwLock,
+    atomic::{AtomicU64, Ordering},
+};
 
 use bytes::Bytes;
 use catalog_api::Category;
@@ -112,8 +115,12 @@ impl LastCategories {
         }
         if let Some(categories) = Categories::parse(source) {
             let is_changed = !categories.is_like(&before);
-            *self.categories.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(categories);
-            self.menu_changes.fetch_add(u64::from(is_changed), Ordering::Release);
+            *self
+                .categories
+                .write()
+                .unwrap_or_else(PoisonError::into_inner) = Arc::new(categories);
+            self.menu_changes
+                .fetch_add(u64::from(is_changed), Ordering::Release);
         }
     }
 

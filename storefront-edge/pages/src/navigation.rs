@@ -192,7 +192,8 @@ mod tests {
     use crate::categories::LastCategories;
 
     fn categories(slugs: &[&str]) -> Arc<Categories> {
-        let category = |slug: &&str| json!({"slug": slug, "name": slug, "path": [slug], "products": 1});
+        let category =
+            |slug: &&str| json!({"slug": slug, "name": slug, "path": [slug], "products": 1});
         let all = json!(slugs.iter().map(category).collect::<Vec<_>>());
         let last = LastCategories::default();
         last.put(all.to_string().into());

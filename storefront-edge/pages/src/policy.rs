@@ -48,7 +48,10 @@ pub(crate) fn is_sensitive(target: &str) -> bool {
     let is_open = matches!(
         segments[..],
         [] | ["" | "cart" | "delivery" | "newsletter" | "ranking" | "stock-alerts" | "wish-list"]
-            | ["collections" | "pages" | "products" | "reviews" | "sellers", ..]
+            | [
+                "collections" | "pages" | "products" | "reviews" | "sellers",
+                ..
+            ]
             | ["cart", "add" | "again" | "codes" | "update"]
     );
     has_secret(target) || !is_open

@@ -116,7 +116,11 @@ async fn hop(shop: &Shop, context: &CallContext, url: &str) -> Result<Option<Hop
         true => StatusCode::FOUND,
         false => StatusCode::MOVED_PERMANENTLY,
     };
-    Ok(to.map(|to| Hop { to, status, source: None }))
+    Ok(to.map(|to| Hop {
+        to,
+        status,
+        source: None,
+    }))
 }
 
 /// The catalog answers from its search index. An outage is an error, because search engines forget a

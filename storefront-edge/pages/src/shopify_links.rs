@@ -65,7 +65,9 @@ fn policy(site: &Site, name: &str) -> Option<String> {
     let has = |name: &str| brand.profile.pages.contains_key(name);
     Some(match usual {
         _ if has(old) => format!("/pages/{old}"),
-        "imprint" if !has(usual) && (has(CONTACT) || brand.has_contact_page()) => format!("/pages/{CONTACT}"),
+        "imprint" if !has(usual) && (has(CONTACT) || brand.has_contact_page()) => {
+            format!("/pages/{CONTACT}")
+        }
         "shipping" if !has(usual) => "/delivery".to_owned(),
         _ => format!("/pages/{usual}"),
     })
@@ -93,7 +95,9 @@ pub(crate) async fn target(
         }
         ["search"] | ["collections", "types", ..] => list("q", words.as_deref()),
         ["collections", _, "products", handle, ..] => format!("/products/{}", view::encode(handle)),
-        ["collections", handle, ..] if shop.pages.site.content.get().collection(handle).is_some() => {
+        ["collections", handle, ..]
+            if shop.pages.site.content.get().collection(handle).is_some() =>
+        {
             let page = view::collection_page(handle);
             return Ok((page != path).then_some(page));
         }

@@ -21,8 +21,8 @@ use tokio::sync::Notify;
 
 use crate::{
     Shop,
-    channels::LastChannels,
     categories::{Categories, LastCategories},
+    channels::LastChannels,
     navigation::{CONTACT, Entry, LastContent, ShopContent, Targets},
     policy::Policy,
     theme::{assets, compressed::Compressed, loader::Theme, style, texts::Phrases},
@@ -267,7 +267,9 @@ impl Site {
         let targets = brand.targets(&shop_content, &categories);
         let layout = shop_content.layout(profile);
         let menu_of = |items| {
-            targets.menu(items, |texts| text(texts, visit.language, first).unwrap_or_default())
+            targets.menu(items, |texts| {
+                text(texts, visit.language, first).unwrap_or_default()
+            })
         };
         let (header, more) = match menu_of(layout.header.as_slice()) {
             header if header.is_empty() => targets.category_menu(visit.language.as_str()),
@@ -289,8 +291,14 @@ impl Site {
             let link = format!("/pages/{name}");
             footer.iter().any(|entry| entry.leads_to(&link))
         };
-        let other_pages: Vec<_> = pages.iter().filter(|(name, _)| !is_in_footer(name)).collect();
-        let columns: Vec<&Entry> = footer.iter().filter(|entry| !entry.links.is_empty()).collect();
+        let other_pages: Vec<_> = pages
+            .iter()
+            .filter(|(name, _)| !is_in_footer(name))
+            .collect();
+        let columns: Vec<&Entry> = footer
+            .iter()
+            .filter(|entry| !entry.links.is_empty())
+            .collect();
         let menus = context! {
             header => Serde(header), more => Serde(more), columns => Serde(columns), pages => Serde(other_pages),
             here => &visit.path, has_phone_style => self.theme.has_phone_menu,
@@ -401,7 +409,13 @@ pub async fn follow(shop: Shop, job: Job) {
         let layout = read_from_catalog(&shop, paths::LAYOUT).await;
         let collections = read_from_catalog(&shop, paths::COLLECTIONS).await;
         match (profile, rules, brand, front_end, layout.zip(collections)) {
-            (Some(Some(profile)), Some(rules), Some(brand), Some(front_end), Some((layout, collections))) => {
+            (
+                Some(Some(profile)),
+                Some(rules),
+                Some(brand),
+                Some(front_end),
+                Some((layout, collections)),
+            ) => {
                 let layout = layout.unwrap_or_default();
                 let collections = collections.unwrap_or_default();
                 site.content.put(ShopContent::parse(&layout, &collections));

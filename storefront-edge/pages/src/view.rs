@@ -362,7 +362,13 @@ impl PageRequest {
         .filter(|_| is_name(name))
     }
 
-    fn list(target: &str, language: Option<Language>, asked: &str, first: Language, collection: Option<&str>) -> Self {
+    fn list(
+        target: &str,
+        language: Option<Language>,
+        asked: &str,
+        first: Language,
+        collection: Option<&str>,
+    ) -> Self {
         let all: Vec<(String, String)> = serde_urlencoded::from_str(asked).unwrap_or_default();
         // Unknown parameters do not create further copies of a page.
         let is_plain = all.iter().all(|(name, _)| LIST.contains(&name.as_str()));

@@ -14,6 +14,7 @@ mod cdn;
 mod checkouts;
 mod codes;
 mod conformance;
+mod content;
 mod filled_carts;
 mod filling;
 mod forms;

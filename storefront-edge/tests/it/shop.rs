@@ -40,6 +40,8 @@ pub(crate) struct Catalog {
     pub(crate) brand_images: Arc<Mutex<Value>>,
     pub(crate) theme: Arc<Mutex<Value>>,
     pub(crate) front_end: Arc<Mutex<Value>>,
+    /// Further responses by their paths. Without them, it is a catalog of an older version.
+    pub(crate) documents: Arc<Mutex<HashMap<&'static str, Value>>>,
     /// Targets by their paths.
     pub(crate) redirects: Arc<Mutex<HashMap<&'static str, &'static str>>>,
     /// How the shop gets the lamps.
@@ -129,6 +131,14 @@ async fn front_end(State(catalog): State<Catalog>) -> Json<Value> {
     Json(catalog.front_end.lock().unwrap().clone())
 }
 
+async fn document(State(catalog): State<Catalog>, uri: axum::http::Uri) -> Response {
+    let found = catalog.documents.lock().unwrap().get(uri.path()).cloned();
+    match found {
+        Some(document) => Json(document).into_response(),
+        None => StatusCode::NOT_FOUND.into_response(),
+    }
+}
+
 async fn profile(State(catalog): State<Catalog>) -> Response {
     let headers = [
         (header::CACHE_CONTROL, "public, s-maxage=60"),
@@ -211,6 +221,7 @@ impl Shop {
             brand_images: Arc::new(Mutex::new(json!({}))),
             theme: Arc::new(Mutex::new(json!({}))),
             front_end: Arc::new(Mutex::new(json!({}))),
+            documents: Arc::default(),
             redirects: Arc::default(),
             supply: Arc::new(Mutex::new("counted")),
             changes: tokio::sync::broadcast::Sender::new(16),
@@ -224,6 +235,10 @@ impl Shop {
             .route(catalog_api::paths::FRONT_END, get(front_end))
             .route(catalog_api::paths::IMAGE_METADATA, get(image_metadata))
             .route("/internal/v1/redirect", get(redirect))
+            .route(catalog_api::paths::LAYOUT, get(document))
+            .route(catalog_api::paths::COLLECTIONS, get(document))
+            .route(catalog_api::paths::COLLECTION_PRODUCTS, get(products))
+            .route(orders_api::paths::PRICE_RULES, get(document))
             .route("/v1/changes", get(changes))
             .route("/v1/categories", get(categories))
             .route("/internal/v1/sitemaps/{number}", get(sitemap))

@@ -4,12 +4,12 @@ use serde_json::json;
 
 use super::shop::Shop;
 
-/// Where a chain of permanent redirects ends.
+/// Where a chain of redirects ends.
 async fn follow(shop: &Shop, link: &str) -> (u16, String) {
     let mut path = link.to_owned();
     for _ in 0..3 {
         let response = shop.get(&path).await;
-        if response.status != 301 {
+        if ![301, 302].contains(&response.status) {
             return (response.status, path);
         }
         path = response.location().to_owned();
@@ -68,6 +68,11 @@ async fn old_links_lead_to_their_pages() {
         follow(&shop, "/policies/shipping-policy").await.1,
         "/delivery"
     );
+    // A browser must ask again, because the merchant can still make this collection.
+    shop.get("/de/collections/desk-lamps").await.expect(302);
+    shop.get("/collections/sale/products/lamp")
+        .await
+        .expect(301);
     for link in [
         "/policies/other",
         "/xx/products/lamp",

@@ -8,8 +8,8 @@ use std::{
 };
 
 use catalog_api::{
-    BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, StoredLayout, ThemeSettings,
-    named_sku,
+    BrandImages, FrontEndSettings, Rating, Redirect, ShopProfile, SitemapProduct, StoredLayout,
+    ThemeSettings, named_sku,
 };
 use catalog_products::{collections::CollectionFields, extras::Extras, hash::key, seller::Sellers};
 use orders_api::{PriceRules, PublicBusiness};

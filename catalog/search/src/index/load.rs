@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, HashMap};
 
 use catalog_api::{
-    Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile, Synonyms,
-    StoredLayout, ThemeSettings,
+    Boosts, BrandImages, FrontEndSettings, ProductState, Rating, Redirect, ShopProfile,
+    StoredLayout, Synonyms, ThemeSettings,
 };
 use catalog_products::{
     collections::{self, CollectionFields},

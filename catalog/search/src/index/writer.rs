@@ -1,8 +1,13 @@
 //! Writes products into the search index.
 
-use std::{collections::{BTreeMap, HashMap}, sync::Arc};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
-use catalog_api::{BrandImages, FrontEndSettings, Redirect, ShopProfile, StoredLayout, ThemeSettings};
+use catalog_api::{
+    BrandImages, FrontEndSettings, Redirect, ShopProfile, StoredLayout, ThemeSettings,
+};
 use catalog_products::{collections::CollectionFields, hash::key, seller::Sellers};
 use orders_api::PriceRulesWithBusiness;
 use storefront_types::ProductId;

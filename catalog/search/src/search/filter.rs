@@ -12,7 +12,10 @@ use tantivy::{
     schema::IndexRecordOption,
 };
 
-use super::{request::ProductsQuery, text_query::{all, exactly}};
+use super::{
+    request::ProductsQuery,
+    text_query::{all, exactly},
+};
 use crate::{
     documents::{
         Columns, FacetValue, IndexedProduct, Snapshot, tag_key,
@@ -130,7 +133,9 @@ impl Filter {
 
     pub(crate) fn restrict_to(&mut self, snapshot: &Snapshot, collection: &CollectionFields) {
         self.members = Some(match &collection.category {
-            Some(slug) => Members::Category(snapshot.values.find_category(slug).unwrap_or(u32::MAX)),
+            Some(slug) => {
+                Members::Category(snapshot.values.find_category(slug).unwrap_or(u32::MAX))
+            }
             None => Members::Tag(tag_key(&collection.tag)),
         });
     }

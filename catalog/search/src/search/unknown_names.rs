@@ -6,7 +6,10 @@ use catalog_api::ProductNames;
 use tantivy::Term;
 
 use super::{filter::Filter, hits, hits::Hit, request::Sort, text_query::exactly};
-use crate::{documents::{FIRST_WITH_TAGS, Snapshot, tag_key}, stock::Stock};
+use crate::{
+    documents::{FIRST_WITH_TAGS, Snapshot, tag_key},
+    stock::Stock,
+};
 
 /// Tags that one request looks up. Further ones count as known.
 const MAX_TAGS: usize = 20;

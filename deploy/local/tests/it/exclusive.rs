@@ -7,6 +7,7 @@
 mod assistants;
 mod catalogs;
 mod consumer_law;
+mod content;
 mod conventions;
 mod coupons;
 mod crossings;

@@ -61,11 +61,31 @@ pub(crate) async fn take(running: &Running, screen: &mut Screen) {
     ] {
         screen.visit(path);
     }
+    browse(running, screen, &tag).await;
     find(screen, &tag);
     choose(screen, &tag);
     buy(screen, &email);
     follow_order(running, screen, &email).await;
     use_account(running, screen, &tag, &email).await;
+}
+
+/// A collection, and the menu.
+async fn browse(running: &Running, screen: &mut Screen, tag: &str) {
+    let new = json!({"id": tag, "title": {"en": "Coats"}, "text": {"en": "For cold days."},
+        "image": "/images/jacket-moss.svg", "category": "clothing/outerwear"});
+    let catalog = running.staff(ProcessKind::Catalog);
+    catalog.post("collections", new).await.expect(201);
+    let path = format!("/collections/{tag}");
+    let edge = running.client(ProcessKind::Edge);
+    until("the collection", async || {
+        edge.get(&path).await.status == 200
+    })
+    .await;
+    screen.visit(&path);
+    screen.sees(".card");
+    if screen.width < TABLET {
+        screen.press(".phone-menu > summary", ".phone-menu a");
+    }
 }
 
 fn find(screen: &mut Screen, tag: &str) {

@@ -161,7 +161,9 @@ fn moved_category(shop: &Shop, asked: &PageRequest, answer: &Answer) -> Option<S
     let (_, slug) = given.iter().find(|(name, _)| name == "category")?;
     let current = shop.pages.site.brand().profile.moved_category(slug)?;
     let path = view::collection(given).map_or("/products".to_owned(), view::collection_page);
-    let pairs = given.iter().filter(|(name, _)| view::LIST.contains(&name.as_str()));
+    let pairs = given
+        .iter()
+        .filter(|(name, _)| view::LIST.contains(&name.as_str()));
     let pairs = pairs.map(|(name, value)| match name.as_str() {
         "category" => (name.as_str(), current.as_str()),
         name => (name, value.as_str()),

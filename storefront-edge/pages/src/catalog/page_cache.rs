@@ -177,7 +177,10 @@ impl PageCache {
                 || !page.extras.sources.iter().all(is_usable)
                 || !self.site.has(&page.brand)
                 || page.menu_version != self.site.menu_version()
-                || page.extras.home_version.is_some_and(|version| version != self.site.content.changes())
+                || page
+                    .extras
+                    .home_version
+                    .is_some_and(|version| version != self.site.content.changes())
                 || page.extras.retry_at.is_some_and(|at| now >= at),
             has_other_stock: self
                 .stock

@@ -3,8 +3,8 @@
 use std::{collections::BTreeMap, time::Instant};
 
 use catalog_api::{
-    ListItem, OptionFacet, PageDetails, Product, ProductPage, Related, ReviewPage,
-    Seller, ShopProfile, ValueFacet, VariantStock,
+    ListItem, OptionFacet, PageDetails, Product, ProductPage, Related, ReviewPage, Seller,
+    ShopProfile, ValueFacet, VariantStock,
 };
 use minijinja::{Value as Values, context, value::Serde};
 use orders_api::DeliveryWithReturns;
@@ -13,7 +13,13 @@ use serde_json::{Map, Value, json};
 use storefront_edge_gateway::stock::LiveStock;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-use super::{choice, home::{self, Aisle}, sections, source::Source, structured};
+use super::{
+    choice,
+    home::{self, Aisle},
+    sections,
+    source::Source,
+    structured,
+};
 use crate::{
     analytics::Event,
     categories::Categories,
@@ -133,7 +139,13 @@ pub(super) fn render(
         }
         View::Home => {
             let page: ProductPage = serde_json::from_slice(source)?;
-            let content = home::content(site, visit.language, &page, &extras.aisles, &extras.collections);
+            let content = home::content(
+                site,
+                visit.language,
+                &page,
+                &extras.aisles,
+                &extras.collections,
+            );
             ("home.html", content)
         }
         View::List(given) => {
@@ -375,8 +387,12 @@ fn list_page(
         .map(|seller| (&seller.value, &seller.label))
         .collect();
     // As a step of the path, a collection also has its title in a merchant's older template.
-    let steps = collection.iter().map(|shown| json!({"slug": "", "name": shown.title}));
-    let steps: Vec<Value> = steps.chain(crumbs.iter().map(|category| json!(category))).collect();
+    let steps = collection
+        .iter()
+        .map(|shown| json!({"slug": "", "name": shown.title}));
+    let steps: Vec<Value> = steps
+        .chain(crumbs.iter().map(|category| json!(category)))
+        .collect();
     let collection = match &collection {
         Some(shown) => context! { collection => Serde(shown) },
         None => context! {},
