@@ -30,7 +30,6 @@ use storefront_service::{Context, ProblemResponse};
 use storefront_types::{CallContext, Problem, ProblemType};
 use texts::clean;
 
-pub(crate) use self::upload::read_file;
 use crate::{
     bulk_edit::{self, Change},
     cookie,

@@ -8,10 +8,13 @@ use std::{
 use accounts_api::{ADDRESS_HEADER, StaffToken, paths::admin};
 use axum::{
     body::Body,
-    extract::State,
+    extract::{
+        State,
+        multipart::{Field, MultipartError},
+    },
     response::{IntoResponse, Response},
 };
-use bytes::Bytes;
+use bytes::{Bytes, BytesMut};
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, header};
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
@@ -363,4 +366,16 @@ pub(crate) async fn forward(
         .ask(services.owner_of(&path), &context, &call)
         .await?
         .into_response())
+}
+
+/// Reads a picture or a table. The services accept no larger ones.
+pub(crate) async fn read_file(mut part: Field<'_>) -> Result<Bytes, MultipartError> {
+    let mut file = BytesMut::new();
+    // A browser shows the answer only if it could send everything.
+    while let Some(chunk) = part.chunk().await? {
+        if file.len() <= MAX_UPLOAD_BYTES {
+            file.extend_from_slice(&chunk);
+        }
+    }
+    Ok(file.freeze())
 }

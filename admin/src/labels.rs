@@ -7,11 +7,11 @@ mod reference;
 use std::{collections::BTreeMap, sync::Arc};
 
 use axum::{
-    extract::{MatchedPath, Multipart, RawPathParams, State},
+    extract::{Multipart, State},
     response::{IntoResponse, Response},
 };
 use bytes::Bytes;
-use http::{HeaderMap, Uri};
+use http::HeaderMap;
 use minijinja::Value;
 use orders_api::{
     labels::{LabelObstacle, LabelOrder, LabelOrders, LabelsRequest, MAX_LABEL_ORDERS},
@@ -23,14 +23,11 @@ use storefront_types::Page;
 use texts::country::WeightUnit;
 
 use crate::{
-    action::read_file,
     cookie,
     export::{exporter, file},
-    forward::{MAX_UPLOAD_BYTES, Services},
+    forward::{MAX_UPLOAD_BYTES, Services, read_file},
     i18n::t,
-    pages::{self, MAX_SELECTED},
-    reader::{ReadError, Reader},
-    session,
+    reader::{MAX_SELECTED, ReadError, Reader},
     strict::model,
 };
 
@@ -176,39 +173,16 @@ async fn uploaded_rows(mut parts: Multipart) -> Result<Vec<import::FileRow>, Str
     rows.map_err(|_| broken())?.map_err(|error| error.text())
 }
 
-/// Shows what a file of tracking numbers would ship. The page's form then ships it.
+/// Returns the template variable with what a file of tracking numbers would ship, or with its mistake.
 pub(crate) async fn preview_import(
-    State(services): State<Arc<Services>>,
-    Context(context): Context,
-    matched: MatchedPath,
-    parameters: RawPathParams,
-    uri: Uri,
-    headers: HeaderMap,
+    reader: &Reader<'_>,
     parts: Multipart,
-) -> Response {
-    if let Err(problem) = cookie::require_same_origin(&headers) {
-        return problem.into_response();
-    }
-    let staff = match session::staff(&services, &context, &headers).await {
-        Ok(staff) => staff,
-        Err(response) => return response,
+) -> Result<(&'static str, Value), ReadError> {
+    let rows = match uploaded_rows(parts).await {
+        Ok(rows) => rows,
+        Err(mistake) => return Ok(("mistake", Value::from(mistake))),
     };
-    let variable = match uploaded_rows(parts).await {
-        Ok(rows) => {
-            let reader = Reader {
-                services: &services,
-                context: &context,
-                staff,
-                values: BTreeMap::new(),
-            };
-            let names = import::names(&rows);
-            match read(&reader, &names, false).await {
-                Ok(orders) => ("plan", model(&import::plan(&rows, &orders, MAX_SELECTED))),
-                Err(error) => return error.into_response(),
-            }
-        }
-        Err(mistake) => ("mistake", Value::from(mistake)),
-    };
-    let route = (matched, parameters, uri);
-    pages::show_with((services, context), route, None, headers, vec![variable]).await
+    let names = import::names(&rows);
+    let orders = read(reader, &names, false).await?;
+    Ok(("plan", model(&import::plan(&rows, &orders, MAX_SELECTED))))
 }

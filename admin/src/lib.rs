@@ -136,7 +136,10 @@ fn routes() -> Router<Arc<Services>> {
         .route(pages::routes::TRACKING, post(pages::show_selected))
         .route(pages::routes::LABELS, post(pages::show_selected))
         .route(labels::FILE, post(labels::download))
-        .route(pages::routes::TRACKING_IMPORT, post(labels::preview_import))
+        .route(
+            pages::routes::TRACKING_IMPORT,
+            post(pages::tracking_import::preview),
+        )
         .route("/orders.csv", get(export::orders))
         .route(sales_export::FILE, get(sales_export::file))
         .route("/newsletter.csv", get(newsletter::subscribers))

@@ -10,6 +10,7 @@ mod query;
 pub(crate) mod routes;
 mod selection;
 mod skus;
+pub(crate) mod tracking_import;
 mod variables;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -27,7 +28,6 @@ use storefront_token::Permission;
 use storefront_types::CallContext;
 use time::OffsetDateTime;
 
-pub(crate) use self::selection::MAX_SELECTED;
 use self::{
     query::PageQuery,
     routes::{ABOUT_SELLERS, ALL, OWN_SELLER, Page, WORK},
@@ -60,7 +60,7 @@ pub(crate) async fn show(
 }
 
 /// `own` replaces variables of the page, such as with the result of an upload.
-pub(crate) async fn show_with(
+async fn show_with(
     (services, context): (Arc<Services>, CallContext),
     (matched, parameters, uri): (MatchedPath, RawPathParams, Uri),
     query: Option<String>,

@@ -26,6 +26,9 @@ const OPTIONAL_TIMEOUT: Duration = Duration::from_millis(1_500);
 /// Orders, or chunks of a long list of SKUs, that a page reads at the same time.
 pub(crate) const CONCURRENT_READS: usize = 8;
 
+/// Orders that staff select at once. `orders` accepts no larger batch.
+pub(crate) const MAX_SELECTED: usize = 1_000;
+
 pub(crate) enum ReadError {
     /// The service answered with this problem.
     Refused(StatusCode, Json),

@@ -13,7 +13,7 @@ use tokio::{
 
 use crate::{
     business::CurrentBusiness,
-    merchant::MerchantNews,
+    kind::MerchantNews,
     orders::Orders,
     queue::{Claimed, Party},
     template,

@@ -32,6 +32,21 @@ pub(crate) fn private() -> impl Iterator<Item = &'static str> {
     once(CODE).chain(NoticeKind::ALL.iter().map(|kind| kind.as_str()))
 }
 
+/// What the merchant hears of.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum MerchantNews {
+    Ordered,
+    Cancelled,
+    ReturnRequested,
+}
+
+enum_names!(
+    MerchantNews,
+    Ordered = "merchant-ordered",
+    Cancelled = "merchant-cancelled",
+    ReturnRequested = "merchant-return-requested"
+);
+
 /// A change of an order that leads to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {

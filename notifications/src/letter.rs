@@ -19,6 +19,7 @@ use storefront_types::{Currency, Money, OrderId, Sku};
 use texts::zone::Zone;
 use time::OffsetDateTime;
 
+pub(crate) use self::merchant::MerchantFacts;
 use self::merchant::ReplyTo;
 use crate::{
     advice::Advice,

@@ -5,39 +5,17 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::{FromRow, PgExecutor};
 use storefront_service::{StrictJson, audit::record_change, events::Event};
-use storefront_types::{OrderId, Problem, enum_names};
+use storefront_types::Problem;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
-    kind::Kind,
-    letter::{Facts, Units},
+    kind::{Kind, MerchantNews},
+    letter::{Facts, MerchantFacts},
     queue::{EventMessage, Queue},
     state::database_error,
 };
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum MerchantNews {
-    Ordered,
-    Cancelled,
-    ReturnRequested,
-}
-
-enum_names!(
-    MerchantNews,
-    Ordered = "merchant-ordered",
-    Cancelled = "merchant-cancelled",
-    ReturnRequested = "merchant-return-requested"
-);
-
-/// With a field `order_id`, older services would send the message to the customer.
-#[derive(Debug, Serialize, Deserialize)]
-pub(crate) struct MerchantFacts {
-    pub(crate) order: OrderId,
-    pub(crate) lines: Vec<Units>,
-    pub(crate) is_withdrawal: bool,
-}
 
 /// The e-mails that go to the address of the business.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize, FromRow, ToSchema)]

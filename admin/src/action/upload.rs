@@ -2,12 +2,9 @@
 
 use axum::{
     body::Body,
-    extract::{
-        FromRequest, Multipart,
-        multipart::{Field, MultipartError},
-    },
+    extract::{FromRequest, Multipart},
 };
-use bytes::{Bytes, BytesMut};
+use bytes::BytesMut;
 use catalog_api::UploadedPicture;
 use http::{HeaderMap, HeaderValue, Method, Request, header};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
@@ -16,6 +13,7 @@ use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 
 use super::{PRODUCT_FILE, Refused, Sender};
+pub(super) use crate::forward::read_file;
 use crate::{forward::MAX_UPLOAD_BYTES, i18n::t, resource::Resource};
 
 /// Where staff upload pictures for the home page.
@@ -31,18 +29,6 @@ const CHUNK_BYTES: usize = 8 * 1024 * 1024;
 fn file_path(name: &str) -> String {
     let name = utf8_percent_encode(name, NON_ALPHANUMERIC);
     format!("{PRODUCT_FILE}?assign=true&file_name={name}")
-}
-
-/// Reads a picture or a table. The services accept no larger ones.
-pub(crate) async fn read_file(mut part: Field<'_>) -> Result<Bytes, MultipartError> {
-    let mut file = BytesMut::new();
-    // A browser shows the answer only if it could send everything.
-    while let Some(chunk) = part.chunk().await? {
-        if file.len() <= MAX_UPLOAD_BYTES {
-            file.extend_from_slice(&chunk);
-        }
-    }
-    Ok(file.freeze())
 }
 
 impl Sender<'_> {

@@ -16,12 +16,9 @@ use storefront_types::{OrderId, Page};
 use crate::{
     i18n::t,
     picking::{self, Location},
-    reader::{CONCURRENT_READS, ReadError, Reader},
+    reader::{CONCURRENT_READS, MAX_SELECTED, ReadError, Reader},
     resource::Resource,
 };
-
-/// `orders` accepts no larger batch.
-pub(crate) const MAX_SELECTED: usize = 1_000;
 
 /// Joins the pages of a list, up to [`MAX_SELECTED`] items. `next_cursor` says whether more match.
 pub(super) async fn all(reader: &Reader<'_>, path: &str) -> Result<Resource, ReadError> {

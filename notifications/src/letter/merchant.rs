@@ -1,13 +1,23 @@
 //! The merchant's side of an e-mail: notices to the business, and its footer in all others.
 
 use orders_api::{Contact, OrderDetail};
+use serde::{Deserialize, Serialize};
+use storefront_types::OrderId;
 
-use super::{Fact, Item, Letter, Link};
+use super::{Fact, Item, Letter, Link, Units};
 use crate::{
-    merchant::{MerchantFacts, MerchantNews},
+    kind::MerchantNews,
     receipt::Receipt,
     texts::{Texts, texts},
 };
+
+/// With a field `order_id`, older services would send the message to the customer.
+#[derive(Debug, Serialize, Deserialize)]
+pub(crate) struct MerchantFacts {
+    pub(crate) order: OrderId,
+    pub(crate) lines: Vec<Units>,
+    pub(crate) is_withdrawal: bool,
+}
 
 /// Who gets the reply to an e-mail.
 #[derive(Clone, Debug)]
