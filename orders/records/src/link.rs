@@ -85,11 +85,6 @@ impl OrderLinks {
         Ok(())
     }
 
-    /// The codes of gift cards derive from it too.
-    pub(crate) fn secret(&self) -> Option<&[u8]> {
-        self.key.get().map(Vec::as_slice)
-    }
-
     fn mac(&self, order: OrderId) -> Option<Hmac<Sha256>> {
         let mac = Hmac::<Sha256>::new_from_slice(self.key.get()?).ok()?;
         Some(
