@@ -263,6 +263,40 @@ async fn the_box_in_the_checkout_asks_the_owner_of_the_address() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_box_in_the_checkout_of_a_us_shop_needs_a_link_only_in_special_cases() {
+    let running = Running::start().await;
+    running.business.lock().unwrap()["country"] = json!("US");
+    let service = running.notifications("eu").await;
+    let shop = Client::new(service.http);
+    pass(&shop, "left@example.org", Account, false, 0).await;
+    for (address, country) in [
+        (ADA, "US"),
+        ("left@example.org", "US"),
+        ("berlin@example.org", "DE"),
+    ] {
+        let order = running.order(Some(json!({"email": address})));
+        running.change(&order, |detail| {
+            detail["order"]["delivery_address"]["country"] = json!(country);
+        });
+        let data = json!({"order_id": order, "lines": [], "wants_news": true});
+        running.publish_data("order-placed", &order, 1, data).await;
+    }
+    let has_link = async |address: &str| {
+        let mut all = running.received(address).await.into_iter();
+        all.any(|one| one.text.contains(paths::CONFIRM_NEWSLETTER))
+    };
+    for address in ["left@example.org", "berlin@example.org"] {
+        test_support::until("the link", async || has_link(address).await).await;
+    }
+    service.settle().await;
+    assert!(!has_link(ADA).await);
+    let listed = subscribers(&running, &service).await;
+    assert_eq!(listed.len(), 1);
+    assert_eq!(listed[0]["address"], ADA);
+    assert_eq!(listed[0]["source"], "checkout");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn no_file_withdraws_an_imported_consent_that_its_owner_has_confirmed() {
     let running = Running::start().await;
     let service = running.notifications("eu").await;
