@@ -58,7 +58,7 @@ pub struct Known {
 
 /// The result of a change.
 pub enum Saved {
-    Now(Known),
+    Now(Box<Known>),
     /// Somebody else changed the business first.
     Conflict(Box<VersionConflict>),
 }
@@ -204,7 +204,7 @@ impl BusinessStore {
         let saved = saved.await?;
         let now = self.read().await?;
         if saved.is_some() {
-            return Ok(Saved::Now(now));
+            return Ok(Saved::Now(Box::new(now)));
         }
         self.conflict(before.version, now.version).await
     }

@@ -494,7 +494,10 @@ billing-same-country = Wie die Lieferadresse
 billing-other-country = Anderes Land wählen
 billed-to = Rechnung an
 field-billing_company = Firma
-field-billing_vat_number = USt-IdNr.
+field-billing_vat_number = { TAX() ->
+    [vat] USt-IdNr.
+   *[other] Steuernummer
+}
 field-billing_country = Land der Rechnungsadresse
 field-billing_name = Name auf der Rechnung
 field-billing_line1 = Straße und Hausnummer der Rechnungsadresse
@@ -503,7 +506,7 @@ field-billing_postal_code = { field-postal_code }
 field-billing_city = { field-city }
 field-billing_region = { field-region }
 wrong-billing_company = { wrong-line2 }
-wrong-billing_vat_number = Bitte geben Sie eine USt-IdNr. wie DE123456789 ein, oder lassen Sie das Feld leer.
+wrong-billing_vat_number = Bitte geben Sie 4 bis 20 Buchstaben und Ziffern ein, oder lassen Sie das Feld leer.
 wrong-billing_name = { wrong-line2 }
 wrong-billing_line1 = { wrong-line1 }
 wrong-billing_line2 = { wrong-line2 }

@@ -499,7 +499,10 @@ billing-same-country = Same as shipping address
 billing-other-country = Choose another country
 billed-to = Billed to
 field-billing_company = Company
-field-billing_vat_number = VAT number
+field-billing_vat_number = { TAX() ->
+    [vat] VAT number
+   *[other] Tax number
+}
 field-billing_country = Billing country
 field-billing_name = Name on the invoice
 field-billing_line1 = Billing street address
@@ -508,7 +511,7 @@ field-billing_postal_code = { field-postal_code }
 field-billing_city = { field-city }
 field-billing_region = { field-region }
 wrong-billing_company = { wrong-line2 }
-wrong-billing_vat_number = Please enter a VAT number such as DE123456789, or leave this empty.
+wrong-billing_vat_number = Please enter 4 to 20 letters and digits, or leave this empty.
 wrong-billing_name = { wrong-line2 }
 wrong-billing_line1 = { wrong-line1 }
 wrong-billing_line2 = { wrong-line2 }
