@@ -216,7 +216,6 @@ settings-name-of-place = Name des Abholorts
 settings-opening-hours = Öffnungszeiten
 settings-stock-locations = Lagerorte
 settings-stock-locations-hint = Bestellungen nehmen ihre Ware zuerst von diesen, in dieser Reihenfolge.
-field-return_days = Tage für Retouren
 settings-return-days-hint = Ab der Zustellung, für neue Bestellungen. Leer: keine Frist. 0: keine Rückgabe. Käufer im EWR und im Vereinigten Königreich erhalten mindestens 14. Sie selbst können eine Retoure immer annehmen.
 settings-hours-example = Mo bis Fr 9:00 bis 18:00
 settings-countries-none-all = Länder (leer: alle)

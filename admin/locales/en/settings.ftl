@@ -216,7 +216,6 @@ settings-name-of-place = Location name
 settings-opening-hours = Opening hours
 settings-stock-locations = Stock locations
 settings-stock-locations-hint = Orders take their items from these first, in this order.
-field-return_days = Days for returns
 settings-return-days-hint = From the delivery, for new orders. Empty: no limit. 0: final sale. Buyers in the EEA and the UK get at least 14. You can always accept a return yourself.
 settings-hours-example = Mon to Fri, 9 AM to 6 PM
 settings-countries-none-all = Countries (leave empty for all)

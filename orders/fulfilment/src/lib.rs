@@ -9,6 +9,7 @@ mod bulk_actions;
 mod commands;
 mod documents;
 mod drafts;
+mod exchanges;
 mod history_schema;
 mod internal;
 mod jobs;

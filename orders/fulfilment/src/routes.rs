@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{documents, drafts, internal, shopper, staff, staff_view, sub_orders};
+use crate::{documents, drafts, exchanges, internal, shopper, staff, staff_view, sub_orders};
 use axum::{
     Router,
     routing::{get, post},
@@ -73,9 +73,9 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(staff::previews::preview_return))
         .routes(routes!(staff::previews::preview_refund))
         .routes(routes!(staff::previews::preview_batch))
-        .routes(routes!(staff::exchanges::exchange))
-        .routes(routes!(staff::exchanges::preview_exchange))
-        .routes(routes!(staff::exchanges::finish_exchange))
+        .routes(routes!(exchanges::exchange))
+        .routes(routes!(exchanges::preview_exchange))
+        .routes(routes!(exchanges::finish_exchange))
         .routes(routes!(documents::document))
         .routes(routes!(staff::order::decline_return))
         .routes(routes!(staff::unpaid::list))

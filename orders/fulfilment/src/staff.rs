@@ -4,7 +4,6 @@ pub(crate) mod bulk;
 pub(crate) mod buyers;
 pub(crate) mod corrections;
 pub(crate) mod events;
-pub(crate) mod exchanges;
 pub(crate) mod labels;
 pub(crate) mod list;
 pub(crate) mod notes;

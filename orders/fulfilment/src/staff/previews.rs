@@ -30,7 +30,7 @@ use crate::{
 /// Orders of one statement.
 const BATCH_SIZE: usize = 100;
 
-pub(super) fn preview(
+pub(crate) fn preview(
     order: &OrderAggregate,
     command: &OrderCommand,
 ) -> Result<RefundPreview, ProblemResponse> {
@@ -39,7 +39,7 @@ pub(super) fn preview(
 }
 
 impl App {
-    pub(super) async fn current(&self, id: OrderId) -> Result<OrderAggregate, ProblemResponse> {
+    pub(crate) async fn current(&self, id: OrderId) -> Result<OrderAggregate, ProblemResponse> {
         let mut found = self.states.read(id).await.map_err(database_failed)?;
         if found.is_none() && recorded(self, &background_context(), id).await? {
             found = self.states.read(id).await.map_err(database_failed)?;

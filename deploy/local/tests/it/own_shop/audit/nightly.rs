@@ -158,6 +158,7 @@ async fn fill(shop: &Shop<'_>) {
         Cancelled,
         Unpaid,
         PartlyByGiftCard,
+        Credited,
         WithCoupon,
         Key,
         SpentCard,

@@ -27,11 +27,11 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use self::plan::{Wanted, as_credit};
-use super::{phone_orders::id_of, previews::preview};
 use crate::{
     app::App,
     commands::{self, IfMatch, actor, reason, seen_version},
     drafts::Placement,
+    staff::{phone_orders::id_of, previews::preview},
     store_credit::Exchange,
     transition::{carry_out, refusal},
 };
