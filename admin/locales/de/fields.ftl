@@ -92,7 +92,6 @@ field-parts = Teile
 field-path = Pfad
 field-per = Der Betrag gilt
 field-permissions = Berechtigungen
-field-phone = Telefonnummer
 field-phone_number = Telefonnummer
 field-pick_up = Abholung
 field-picture = Bild

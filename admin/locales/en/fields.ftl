@@ -92,7 +92,6 @@ field-parts = Parts
 field-path = Path
 field-per = Per
 field-permissions = Permissions
-field-phone = Phone number
 field-phone_number = Phone number
 field-pick_up = Pickup
 field-picture = Image

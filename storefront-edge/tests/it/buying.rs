@@ -526,7 +526,7 @@ async fn billing_details_reach_the_checkout_also_after_the_payment_page() {
         "id=\"billing\" open",
         "value=\"A &amp; Co\"",
         "id=\"wrong-billing_city\"",
-        "Please enter a VAT number",
+        "Please enter 4 to 20 letters and digits",
     ] {
         page.has(part);
     }
