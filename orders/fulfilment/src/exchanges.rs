@@ -31,7 +31,8 @@ use crate::{
     app::App,
     commands::{self, IfMatch, actor, reason, seen_version},
     drafts::Placement,
-    staff::{phone_orders::id_of, previews::preview},
+    staff::previews::preview,
+    staff_checkout::id_of,
     store_credit::Exchange,
     transition::{carry_out, refusal},
 };

@@ -18,6 +18,7 @@ mod return_location;
 mod routes;
 mod shopper;
 mod staff;
+mod staff_checkout;
 mod staff_view;
 mod store_credit;
 mod sub_orders;

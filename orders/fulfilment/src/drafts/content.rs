@@ -16,7 +16,7 @@ use uuid::Uuid;
 
 use crate::{
     app::App,
-    staff::phone_orders::{owner_of, place},
+    staff_checkout::{owner_of, place},
 };
 
 pub(super) fn refused(refusal: DraftRefusal) -> ProblemResponse {

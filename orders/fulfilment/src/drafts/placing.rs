@@ -12,7 +12,7 @@ use super::{
     content::{checkout_request, keeper_of_rates, quote, quote_request, refused},
     unit::outdated,
 };
-use crate::{app::App, staff::phone_orders::owner_of};
+use crate::{app::App, staff_checkout::owner_of};
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Placement<'a> {

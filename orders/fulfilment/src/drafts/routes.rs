@@ -29,7 +29,7 @@ use super::{
     placing::no_such_draft,
     unit::outdated,
 };
-use crate::{app::App, redaction::check_may_set_contact, staff::phone_orders::id_of};
+use crate::{app::App, redaction::check_may_set_contact, staff_checkout::id_of};
 
 /// A draft with the fields of `DraftFields`. A placed one has `order` in their place.
 #[derive(Serialize, ToSchema)]

@@ -11,7 +11,7 @@ use storefront_types::{CallContext, CommandId, LocationId, Problem, ProblemType,
 use uuid::Uuid;
 
 use super::content::refused;
-use crate::{app::App, staff::phone_orders::id_of};
+use crate::{app::App, staff_checkout::id_of};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unit {

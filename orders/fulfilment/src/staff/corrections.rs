@@ -20,8 +20,8 @@ use storefront_types::{CallContext, OrderId, OwnFields, Problem, ProblemType};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use super::phone_orders::{place, request};
-use crate::{
+use super::phone_orders::request;
+use crate::{staff_checkout::place, 
     app::App,
     commands::{tags, transition_request},
     redaction::check_may_set_contact,

@@ -9,28 +9,22 @@ use orders_api::{
     WayToPay, messages, paths::admin,
 };
 use orders_checkout::{
-    Bought, CartError, CartRecord, Checkouts, NotBought, Owner, check_place, checked, destination,
+    Bought, CartRecord, NotBought, check_place, checked, destination,
     not_bought,
 };
-use orders_http::{Answer, database_failed, no_such_order, required_key, unavailable};
-use orders_payments::Payments;
-use orders_pricing::{Id, Place};
+use orders_http::{Answer, database_failed, no_such_order, required_key};
+use orders_pricing::Id;
 use orders_records::FieldsClaim;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
-use storefront_service::{Context, ProblemResponse, Staff, StrictJson, invalid_field, private};
+use storefront_service::{Context, ProblemResponse, Staff, StrictJson, private};
 use storefront_types::{
-    CallContext, Currency, IdempotencyKey, OwnFields, Problem, ProblemType, ShopperId, Sku,
+    Currency, IdempotencyKey, OwnFields, Problem, ProblemType, ShopperId,
 };
 use utoipa::ToSchema;
-use uuid::Uuid;
 
-use crate::{app::App, redaction::check_may_set_contact, staff_view::with_amounts};
-
-/// No region has this name, so every instance reads these carts from PostgreSQL. A request that is
-/// repeated in another region finds the same cart.
-const HOME: &str = "phone";
+use crate::{app::App, redaction::check_may_set_contact, staff_checkout::{owner_of, place}, staff_view::with_amounts};
 
 /// No price has this id. So the checkout only finds the order of its key, or makes a quote.
 const NO_QUOTE: &str = "none";
@@ -89,44 +83,7 @@ pub(crate) fn request(
     })
 }
 
-pub(crate) fn place(address: &Address) -> Result<Place, ProblemResponse> {
-    let country = address.country.parse().map_err(|_| {
-        invalid_field(
-            "delivery_address.country",
-            messages::invalid_delivery_country(),
-        )
-    })?;
-    let place = Place {
-        country,
-        region: address.region.clone(),
-    };
-    Ok(place.with_code())
-}
-
-/// The same name always gives the same id.
-pub(crate) fn id_of(name: &str) -> Uuid {
-    let hash = Sha256::digest(name);
-    Uuid::new_v8(std::array::from_fn(|at| hash[at]))
-}
-
-pub(crate) fn owner_of(name: &str) -> Result<Owner, ProblemResponse> {
-    Ok(Owner {
-        shopper: ShopperId::new(id_of(name)),
-        home: HOME.parse().map_err(|_| ProblemType::Internal)?,
-    })
-}
-
 impl App {
-    /// The checkout of staff, which takes no payment.
-    pub(crate) fn for_staff(&self, context: &CallContext) -> Checkouts {
-        let mut checkouts = self.checkouts.with_context(context.clone());
-        checkouts.services.payments = Payments::new(None);
-        checkouts.has_order_limits = false;
-        checkouts.needs_payment_method = false;
-        checkouts.time_zone = Some(self.business.zone());
-        checkouts
-    }
-
     /// Makes sure before the purchase that its order can have these fields.
     async fn claim(&self, shopper: ShopperId, own: &OwnFields) -> Result<(), ProblemResponse> {
         let claim = self.states.claim_own_fields(shopper, own).await;
@@ -142,47 +99,6 @@ impl App {
         Err(refusal.into())
     }
 
-    /// Returns a cart with these units at the prices of the catalog.
-    pub(crate) async fn cart(
-        &self,
-        context: &CallContext,
-        lines: &[(Sku, u32)],
-        currency: Option<Currency>,
-    ) -> Result<CartRecord, ProblemResponse> {
-        let skus: Vec<Sku> = lines.iter().map(|(sku, _)| sku.clone()).collect();
-        let prices = self
-            .checkouts
-            .catalog
-            .prices(context, &skus)
-            .await
-            .map_err(|error| {
-                tracing::warn!(%error, "staff get no prices");
-                unavailable(messages::prices_unavailable())
-            })?;
-        let mut cart = CartRecord::default();
-        for (at, (sku, quantity)) in lines.iter().enumerate() {
-            let quote = prices.iter().find(|quote| quote.sku == *sku);
-            let quote = quote.map(|quote| {
-                currency.map_or_else(|| quote.clone(), |currency| quote.in_currency(currency))
-            });
-            let quote = quote.filter(|quote| {
-                currency.is_none_or(|currency| quote.unit_price.currency() == currency)
-            });
-            let reason = || {
-                invalid_field(
-                    &format!("lines[{at}].sku"),
-                    messages::sku_not_sold_in_currency(sku),
-                )
-            };
-            cart.add(
-                &quote.ok_or_else(reason)?,
-                *quantity,
-                self.checkouts.carts.clock.moment(),
-            )
-            .map_err(CartError::from)?;
-        }
-        Ok(cart)
-    }
 }
 
 /// Takes an order by phone through the usual checkout, without a payment provider. Staff record the
