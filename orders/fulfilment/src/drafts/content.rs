@@ -97,7 +97,7 @@ impl App {
     }
 
     /// A cart with the draft's lines, at the prices of the catalog.
-    pub(super) async fn goods_of(
+    pub(super) async fn goods_of_draft(
         &self,
         context: &CallContext,
         content: &DraftContent,
@@ -133,7 +133,7 @@ impl App {
         {
             return Err(invalid_field("follows", messages::order_not_found()));
         }
-        let goods = self.goods_of(context, &content).await?;
+        let goods = self.goods_of_draft(context, &content).await?;
         content.fields.currency = goods.currency();
         check_sellers(&content, &goods)?;
         Ok((content, goods))

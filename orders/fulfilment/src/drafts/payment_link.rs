@@ -49,7 +49,7 @@ pub(crate) async fn open(
         None => {}
     }
     let content = draft.open().map_err(refused)?;
-    let goods = app.goods_of(&context, content).await?;
+    let goods = app.goods_of_draft(&context, content).await?;
     let taken = checkouts.take_draft(&owner, (&goods, draft.code()), link.replaces_cart);
     let (cart, is_filled) = taken.await?;
     let fields = content.fields.clone();
@@ -70,7 +70,7 @@ pub(crate) async fn notice(
     let mut content = draft.content.clone().ok_or_else(no_such_draft)?;
     // The customer chooses it, and with it any fee.
     content.fields.way_to_pay = None;
-    let goods = app.goods_of(&context, &content).await?;
+    let goods = app.goods_of_draft(&context, &content).await?;
     let (_, shown) = quote(&app.for_staff(&context), &content, goods).await?;
     let notice = PaymentLinkNotice::new(
         app.payment_link(&draft),

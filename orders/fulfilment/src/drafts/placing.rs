@@ -68,7 +68,7 @@ impl App {
             return Err(refused(refusal));
         }
         let content = draft.open().map_err(refused)?;
-        let mut goods = self.goods_of(context, content).await?;
+        let mut goods = self.goods_of_draft(context, content).await?;
         let checkouts = self.for_staff(context);
         // The unit makes a repetition safe. A cart of its own lets it succeed after a refusal.
         let owner = owner_of(&format!("draft {}", Uuid::new_v4()))?;

@@ -217,7 +217,7 @@ pub(crate) async fn quote_draft(
 ) -> Answer {
     let draft = app.named_draft(&id).await?;
     let content = draft.open().map_err(refused)?;
-    let goods = app.goods_of(&context, content).await?;
+    let goods = app.goods_of_draft(&context, content).await?;
     let (_, shown) = quote(&app.for_staff(&context), content, goods).await?;
     Ok(private(StatusCode::OK, &shown))
 }

@@ -21,10 +21,11 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use super::phone_orders::request;
-use crate::{staff_checkout::place, 
+use crate::{
     app::App,
     commands::{tags, transition_request},
     redaction::check_may_set_contact,
+    staff_checkout::place,
     transition::{carry_out, refusal},
 };
 

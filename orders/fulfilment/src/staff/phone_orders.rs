@@ -9,8 +9,7 @@ use orders_api::{
     WayToPay, messages, paths::admin,
 };
 use orders_checkout::{
-    Bought, CartRecord, NotBought, check_place, checked, destination,
-    not_bought,
+    Bought, CartRecord, NotBought, check_place, checked, destination, not_bought,
 };
 use orders_http::{Answer, database_failed, no_such_order, required_key};
 use orders_pricing::Id;
@@ -19,12 +18,15 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use storefront_service::{Context, ProblemResponse, Staff, StrictJson, private};
-use storefront_types::{
-    Currency, IdempotencyKey, OwnFields, Problem, ProblemType, ShopperId,
-};
+use storefront_types::{Currency, IdempotencyKey, OwnFields, Problem, ProblemType, ShopperId};
 use utoipa::ToSchema;
 
-use crate::{app::App, redaction::check_may_set_contact, staff_checkout::{owner_of, place}, staff_view::with_amounts};
+use crate::{
+    app::App,
+    redaction::check_may_set_contact,
+    staff_checkout::{owner_of, place},
+    staff_view::with_amounts,
+};
 
 /// No price has this id. So the checkout only finds the order of its key, or makes a quote.
 const NO_QUOTE: &str = "none";
@@ -98,7 +100,6 @@ impl App {
         };
         Err(refusal.into())
     }
-
 }
 
 /// Takes an order by phone through the usual checkout, without a payment provider. Staff record the
