@@ -558,7 +558,12 @@ pub(crate) const ALL: &[Page] = &[
         Some("quote-hook"),
         &[],
     ),
-    page("/settings/taxes/new", "tax.html", None, &[MARKETS]),
+    page(
+        "/settings/taxes/new",
+        "tax.html",
+        None,
+        &[MARKETS, ("tax_zones", "taxes?limit=200")],
+    ),
     page(
         "/settings/taxes/{id}",
         "tax.html",

@@ -46,6 +46,8 @@ async fn a_merchant_registers_a_state_and_uploads_its_rates() {
     }
 
     let form = shop.open("/settings/taxes/new?kind=state").await;
+    form.has("value=\"US-OK\"");
+    assert!(!form.text.contains("value=\"US-TX\""));
     form.has("href=\"/settings/markets/home\"");
     let typed = [
         ("id", "US-TX"),

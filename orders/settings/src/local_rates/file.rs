@@ -6,11 +6,17 @@ use std::{collections::BTreeMap, io::Cursor};
 use orders_api::messages;
 use orders_pricing::{LocalRate, LocalTable};
 use storefront_types::Message;
-use tables::{StringRecord, Table, cell};
+use tables::{Limits, StringRecord, Table, cell};
 use texts::{clean, region};
 
 /// Texas has the most ZIP codes, fewer than 3,000.
 const MAX_ROWS: usize = 10_000;
+
+/// A small workbook can unpack to far more, and this process sells.
+const LIMITS: Limits = Limits {
+    row_bytes: 256 * 1024,
+    workbook_bytes: 16 * 1024 * 1024,
+};
 
 /// Characters of a jurisdiction's name. Each order keeps it.
 const MAX_NAME: usize = 100;
@@ -100,7 +106,7 @@ fn quoted(text: &str) -> String {
 /// `state` is a code such as `TX`.
 pub(crate) fn read(bytes: &[u8], state: &str) -> Result<LocalTable, Message> {
     let known_names = |header: &StringRecord| Columns::of(header).map_or(0, |_| 3);
-    let table = Table::open(Cursor::new(bytes), known_names);
+    let table = Table::open_within(Cursor::new(bytes), known_names, LIMITS);
     let mut table = table.map_err(|error| error.message())?;
     let columns = Columns::of(table.header()).ok_or_else(messages::not_a_rate_table)?;
     let mut rates: BTreeMap<String, (u64, LocalRate)> = BTreeMap::new();
