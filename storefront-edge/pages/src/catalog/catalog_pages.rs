@@ -117,7 +117,7 @@ pub(crate) async fn page(
             };
             let mut made = create();
             if let Ok(page) = &made
-                && image_lookup::learn(&shop, &asked.key, page).await
+                && image_lookup::learn(&shop, &asked.key, page.plain().1).await
             {
                 made = create();
             }

@@ -20,7 +20,7 @@ use tokio::{
     time::{timeout, timeout_at},
 };
 
-use super::render::Extras;
+use super::{image_lookup, render::Extras};
 use crate::Shop;
 
 /// All fragments together delay a page by this time at most. Shoppers do not notice such a delay.
@@ -128,7 +128,9 @@ impl Fragments {
             let late = self.fetches.iter_mut().map(|(fetch, _)| fetch);
             join_all(late.filter(|fetch| !fetch.is_finished())).await;
             let extras = self.so_far();
-            self.shop.pages.complete(&key, extras, Instant::now());
+            if let Some(page) = self.shop.pages.complete(&key, extras, Instant::now()) {
+                image_lookup::learn(&self.shop, &key, page.plain().1).await;
+            }
         });
     }
 }

@@ -1,23 +1,26 @@
 //! Asks the catalog for the metadata of the images on a page.
 
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use catalog_api::{ImageMetadata, paths};
 use futures_util::{StreamExt, stream};
 use http::HeaderMap;
 use storefront_edge_traffic::upstream::Caller;
 use storefront_service::background_context;
+use tokio::time::timeout;
 
-use super::{fragments::Deadline, page_cache::Rendered};
 use crate::{Shop, view};
+
+/// Shoppers do not notice such a delay.
+const TIMEOUT: Duration = Duration::from_millis(100);
 
 /// Each lookup occupies a permit for the catalog.
 const MAX_CONCURRENCY: usize = 4;
 
 /// Returns whether the edge has just learned about images of the page, so that the caller should
 /// render it again. If the answers are late, the next request does that.
-pub(super) async fn learn(shop: &Shop, key: &str, page: &Rendered) -> bool {
-    let html = std::str::from_utf8(page.plain().1).unwrap_or_default();
+pub(super) async fn learn(shop: &Shop, key: &str, page: &[u8]) -> bool {
+    let html = std::str::from_utf8(page).unwrap_or_default();
     let images = &shop.pages.site.theme.images;
     let names = images.unknown_in(html, Instant::now());
     if names.is_empty() {
@@ -25,7 +28,7 @@ pub(super) async fn learn(shop: &Shop, key: &str, page: &Rendered) -> bool {
     }
     let lookups = look_up_all(shop.clone(), key.to_owned(), names);
     let lookups = tokio::spawn(Caller::optionally(lookups));
-    matches!(Deadline::start().wait_for(lookups).await, Some(Ok(true)))
+    matches!(timeout(TIMEOUT, lookups).await, Ok(Ok(true)))
 }
 
 async fn look_up_all(shop: Shop, key: String, names: Vec<String>) -> bool {

@@ -150,18 +150,23 @@ impl PageCache {
     }
 
     /// Renders a page again with fragments that were late.
-    pub(super) fn complete(&self, key: &str, extras: Extras, now: Instant) {
-        let Some(page) = self.store.get(key) else {
-            return;
-        };
+    pub(super) fn complete(
+        &self,
+        key: &str,
+        extras: Extras,
+        now: Instant,
+    ) -> Option<Arc<Rendered>> {
+        let page = self.store.get(key)?;
         if extras.missing >= page.extras.missing {
-            return;
+            return None;
         }
         metrics::counter!("edge_pages_remade_total", "why" => "parts").increment(1);
         let source = page.source.clone();
-        if let Err(error) = self.render(key, &page.view, source, Arc::new(extras), now) {
+        let rendered = self.render(key, &page.view, source, Arc::new(extras), now);
+        if let Err(error) = &rendered {
             tracing::error!(%error, %key, "cannot render a page again with all its parts");
         }
+        rendered.ok()
     }
 
     fn state(&self, page: &Page, now: Instant) -> PageState {
