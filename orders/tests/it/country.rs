@@ -34,6 +34,8 @@ async fn presets_follow_the_country_until_staff_change_one() {
     let checkout = staff.read("checkout-settings").await;
     assert_eq!(checkout["requires_payment_method"], true);
 
+    let zone = json!({"time_zone": "America/Chicago"});
+    edit(&staff, "business", zone).await.expect(200);
     assert_eq!(move_to(&staff, "GB").await["zone"], "Europe/London");
     assert_eq!(staff.read("markets/default").await["currency"], "GBP");
     assert_eq!(staff.read("taxes/GB").await["rates"]["standard"], 200_000);

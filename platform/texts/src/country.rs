@@ -176,7 +176,8 @@ mod tests {
             let profile = Profile::of(country);
             assert_eq!(profile.time_zone().to_string(), profile.zone, "{country}");
             let has_withdrawal = profile.legal_pages.contains(&"withdrawal");
-            assert_eq!(has_withdrawal, country.is_in_eu(), "{country}");
+            let is_in_eea = country.is_in_eu() || ["IS", "LI", "NO"].contains(&country.as_str());
+            assert_eq!(has_withdrawal, is_in_eea, "{country}");
         }
     }
 

@@ -97,7 +97,7 @@ pub(super) async fn change(
             .filter_map(|name| document.as_object_mut()?.remove_entry(name))
             .collect();
         let (parsed, mut wrong) = parse_object::<Business>(document);
-        let (business, more) = checked(parsed.unwrap_or_default());
+        let (mut business, more) = checked(parsed.unwrap_or_default());
         wrong.extend(more);
         let (parsed, more) = parse_object::<BusinessDetails>(details.into());
         wrong.extend(more);
@@ -106,6 +106,17 @@ pub(super) async fn change(
         if !wrong.is_empty() {
             let problem = Problem::invalid_fields(wrong);
             return Err(storefront_service::ProblemResponse::from(problem).into());
+        }
+        // A zone that staff chose within the former country does not move with the business.
+        let is_of_former = |zone: &str| {
+            known
+                .profile()
+                .is_some_and(|former| former.zones.contains(&zone))
+        };
+        if details.country != known.details.country
+            && business.time_zone == known.business.time_zone
+        {
+            business.time_zone.take_if(|zone| is_of_former(zone));
         }
         app.business.save_with(&known, &business, &details).await
     } else {
