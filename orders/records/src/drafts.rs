@@ -332,20 +332,24 @@ impl DraftStore<'_> {
     }
 
     /// Gives the order that staff placed as `buyer` to the owner of the order that it follows, if both
-    /// have the same contact.
+    /// have the same contact. The order need not be stored yet.
     pub async fn share_owner(
         self,
         buyer: ShopperId,
+        contact: &Contact,
         follows: OrderId,
     ) -> Result<(), DatabaseError> {
         let link = sqlx::query(
             "insert into guest_link (guest_id, address, account_id)
              select $1::uuid, coalesce(earlier.contact ->> 'email', earlier.contact ->> 'phone_number'), owner_of(earlier.shopper_id, earlier.contact)
              from shop_order earlier
-             where earlier.id = $2 and exists (select from shop_order where shopper_id = $1 and contact = earlier.contact)
+             where earlier.id = $2 and earlier.contact = $3
              on conflict do nothing",
         );
-        let link = link.bind(buyer.uuid()).bind(follows.uuid());
+        let link = link
+            .bind(buyer.uuid())
+            .bind(follows.uuid())
+            .bind(Json(contact));
         within(link.execute(self.0)).await.map(drop)
     }
 }

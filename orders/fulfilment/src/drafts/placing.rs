@@ -95,14 +95,19 @@ impl App {
             ..checkout_request(&content.fields)
         };
         let bought = Box::pin(checkouts.run(&owner, None, request)).await;
-        let order = match bought.map_err(not_bought)? {
+        let bought = bought.map_err(not_bought)?;
+        if let Some((follows, contact)) = draft.follows.zip(content.fields.contact.as_ref())
+            && let Err(error) = self
+                .drafts()
+                .share_owner(owner.shopper, contact, follows)
+                .await
+        {
+            tracing::warn!(%error, "the order of a draft stays outside its customer's account");
+        }
+        let order = match bought {
             Bought::Placed(order) => order.id,
             Bought::Accepted(order) => return Ok(order.id),
         };
-        if let Some(follows) = draft.follows {
-            let shared = self.drafts().share_owner(owner.shopper, follows).await;
-            shared.map_err(database_failed)?;
-        }
         let note = "Placed this order from a draft.";
         let noted = self.states.add_note(order, "draft", placement.author, note);
         noted.await.map_err(database_failed)?;

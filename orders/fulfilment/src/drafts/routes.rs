@@ -144,7 +144,9 @@ impl App {
             return Err(missing_permission(Permission::Discounts));
         }
         let lines = orders_checkout::lines(&goods);
-        check_may_set_contact(lines.iter().any(|line| line.supply.is_digital()))?;
+        let has_digital_goods = lines.iter().any(|line| line.supply.is_digital());
+        // Whoever edits the draft of an exchange chooses what the store credit buys, and for whom.
+        check_may_set_contact(has_digital_goods || !content.gift_cards.is_empty())?;
         match self.price_draft(context, &content).await {
             // An outage of the quote hook says nothing about the draft.
             Err(refusal) if refusal.0.status < 500 => Err(refusal),
