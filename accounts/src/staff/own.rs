@@ -159,7 +159,8 @@ pub(crate) async fn invite_self(State(accounts): State<Arc<Accounts>>, staff: St
     Ok(private(StatusCode::OK, &OwnInvitation { invitation }))
 }
 
-/// Removes one of the caller's passkeys, but never the last one. Unused invitations end with it.
+/// Removes one of the caller's passkeys, but never the last one. All sessions and invitations of the
+/// caller end, because a lost device could otherwise add a new one.
 #[utoipa::path(delete, path = admin::MY_PASSKEY, params(("id" = Uuid, Path)), extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))),
     responses((status = 204), (status = 400, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn remove_passkey(
@@ -177,7 +178,8 @@ pub(crate) async fn remove_passkey(
         return Err(invalid_field("id", messages::last_staff_passkey()));
     }
     let remove = sqlx::query(
-        "with unused as (delete from staff_invitation where staff_id = $2)
+        "with unused as (delete from staff_invitation where staff_id = $2),
+              ended as (delete from staff_session where staff_id = $2)
          delete from staff_passkey where id = $1 and staff_id = $2",
     );
     let removed = remove.bind(id).bind(staff.id()).execute(&mut *sql).await;

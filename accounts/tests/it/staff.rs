@@ -380,6 +380,7 @@ async fn an_owner_keeps_own_details_and_passkeys_through_a_recovery() {
     let prepare = "update staff set email = 'owner@localhost';
         insert into staff_passkey (credential_id, staff_id, key) select name::bytea, staff_id, '{}'::jsonb
         from (select id as staff_id from staff) staff, unnest(array['laptop', 'phone']) as name;
+        insert into staff_session (hash, staff_id) select sha256('lost'), id from staff;
         insert into staff (id, name, email, role) values (gen_random_uuid(), 'Pat', 'pat@example.org', 'packer')";
     let mut sql = running.sql().await;
     sqlx::raw_sql(prepare).execute(&mut sql).await.unwrap();
@@ -401,6 +402,7 @@ async fn an_owner_keeps_own_details_and_passkeys_through_a_recovery() {
     let challenge = running.eu.post(start, &spare).await.expect(200).json();
     let known = &challenge["options"]["publicKey"]["excludeCredentials"];
     assert_eq!(known.as_array().unwrap().len(), 2);
+    exchange(&running, "lost", "").await.expect(200);
     for (nth, status) in [(0, 204), (0, 404), (1, 400)] {
         let id = me["passkeys"][nth]["id"].as_str().unwrap();
         owner
@@ -409,6 +411,7 @@ async fn an_owner_keeps_own_details_and_passkeys_through_a_recovery() {
             .expect(status);
     }
     running.eu.post(start, &spare).await.expect(403);
+    exchange(&running, "lost", "").await.expect(401);
 
     let key = json!({"name": "Till", "permissions": ["staff"], "days": 1});
     let key = owner.post("api-keys", key).await.json();

@@ -53,7 +53,8 @@ pub(crate) fn likely_delivers(method: &Method, currency: Currency, place: &Place
     let covers_most = || {
         let zones = method.zones.iter();
         let covered = zones.filter(|zone| zone.country == place.country).count();
-        covered > 1 && {
+        // Where an address needs no region, an order could go to an excluded one.
+        covered > 1 && region::is_needed(place.country.as_str()) && {
             let all = region::list(place.country.as_str(), "en").len();
             all > 0 && 2 * covered > all
         }
