@@ -6,16 +6,18 @@
 mod kept_price;
 mod plan;
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
+use inventory_api::Consistency;
 use orders_api::{ExchangePreview, UnitsOf, messages, paths::admin};
-use orders_http::{Answer, failed, required_key};
+use orders_http::{Answer, database_failed, failed, required_key, unavailable};
 use orders_outbox::{ReturnedUnits, Units};
+use orders_pricing::gift_card_sku;
 use orders_records::{
-    NoCredit, OrderAggregate, OrderCommand, RefundTerms, Refused, Replacement, TransitionError,
-    TransitionRequest, gift_cards::Balances,
+    EnteredCard, NoCredit, OrderAggregate, OrderCommand, RefundTerms, Refused, Replacement,
+    TransitionError, TransitionRequest, drafts::DraftStore, gift_cards::Balances,
 };
 use serde::{Deserialize, Serialize};
 use storefront_service::{
@@ -26,7 +28,7 @@ use storefront_types::{CallContext, IdempotencyKey, OrderId, Problem, ProblemTyp
 use utoipa::ToSchema;
 use uuid::Uuid;
 
-use self::plan::{Wanted, as_credit};
+use self::plan::{Wanted, as_credit, content_of};
 use crate::{
     app::App,
     commands::{self, IfMatch, actor, reason, seen_version},
@@ -36,6 +38,10 @@ use crate::{
     store_credit::Exchange,
     transition::{carry_out, refusal},
 };
+
+/// A node on another continent learns of a commit within a round trip.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const MAX_POLLS: usize = 10;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
@@ -164,6 +170,29 @@ fn no_such_exchange() -> ProblemResponse {
 }
 
 impl App {
+    /// Gives a card its balance, and waits for the nearest node, because quotes read it there.
+    async fn activate_credit(
+        &self,
+        context: &CallContext,
+        card: &EnteredCard,
+    ) -> Result<(), ProblemResponse> {
+        let balances = Balances {
+            sql: &self.sql,
+            inventory: &self.inventory,
+        };
+        let activated = balances.activate(card.id.as_str()).await;
+        activated.map_err(|error| failed(&*error, messages::inventory_unavailable()))?;
+        let sku = gift_card_sku(&card.id).ok_or(ProblemType::Internal)?;
+        for _ in 0..MAX_POLLS {
+            let stock = self.inventory.stock(context, &sku, Consistency::Local);
+            if matches!(stock.await, Ok(Some(_))) {
+                return Ok(());
+            }
+            tokio::time::sleep(POLL_INTERVAL).await;
+        }
+        Err(unavailable(messages::inventory_unavailable()))
+    }
+
     /// Saves the draft of an exchange whose refund is recorded, and places it if the credit covers it.
     async fn finish_exchange(
         &self,
@@ -173,21 +202,22 @@ impl App {
     ) -> Answer {
         let (version, replacement) = find(order, id).ok_or_else(no_such_exchange)?;
         let cards = order.cards_to_pay_with(version);
-        let balances = Balances {
-            sql: &self.sql,
-            inventory: &self.inventory,
-        };
         for card in &cards {
-            let activated = balances.activate(card.id.as_str()).await;
-            activated.map_err(|error| failed(&*error, messages::inventory_unavailable()))?;
+            self.activate_credit(context, card).await?;
         }
         let author = actor();
         let mut draft = match self.find_draft(id).await? {
             Some(draft) => draft,
             None => {
-                let (mut content, _) = self.draft_of(context, order, &replacement).await?;
+                let mut content = match self.draft_of(context, order, &replacement).await {
+                    Ok((content, _)) => content,
+                    // The shop has stopped selling it since. Staff can edit or delete the draft.
+                    Err(refusal) if refusal.0.status < 500 => content_of(order, &replacement),
+                    Err(unknown) => return Err(unknown),
+                };
                 content.gift_cards = cards;
-                Box::pin(self.create_draft(context, id, &author, content)).await?
+                let created = DraftStore(&self.sql).create(id, &author, &content).await;
+                created.map_err(database_failed)?
             }
         };
         let mut refunds = order.credits.iter();

@@ -6,7 +6,7 @@ use storefront_token::Permission;
 use test_support::{Request, ServiceProcess, Shopper, Staff, eventually, until};
 
 use super::{
-    paying::{LONG_MS, Shop, key, order_of, pay},
+    paying::{LONG_MS, Shop, order_of},
     quotes::{quote, winter, with_code},
     refunds::{bought, given_back},
     requests::{act, ask_for, edit},
@@ -63,8 +63,10 @@ async fn shirts(orders: &ServiceProcess, quantity: u32) -> String {
     let shopper = new_guest(orders);
     shopper.fill(&[("M", quantity)]).await;
     with_code(&shopper, "WINTER10").await;
-    let answer = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
-    let order = order_of(&answer).to_owned();
+    let price = quote(&shopper, "DE").await;
+    let fields = json!({"quote_id": price["quote_id"], "cart_id": price["cart_id"], "payment_method": "pm_card_visa"});
+    let answer = shopper.checkout(fields).new_key().await;
+    let order = order_of(&answer.parts()).to_owned();
     until("the capture", async || {
         let found = as_owner(orders).get(&format!("orders/{order}")).await;
         found.json()["is_paid"] == true

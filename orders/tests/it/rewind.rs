@@ -140,6 +140,7 @@ async fn lost_store_credit_returns_and_its_refund_is_not_paid_twice() {
         .command(&ship, json!({"carrier": "UPS"}))
         .await;
     orders.settle().await;
+    orders.run_job("rewind").await;
     drop(orders);
     let old_state = copy(&running).await;
 

@@ -49,6 +49,23 @@ pub(super) fn as_credit(
     }
 }
 
+/// The draft of a replacement, without its store credit.
+pub(super) fn content_of(order: &OrderAggregate, replacement: &Replacement) -> DraftContent {
+    let mut content = DraftContent::following(order);
+    content.fields.free_shipping = replacement.shipping == 0;
+    content.shipping_price = (replacement.shipping > 0).then_some(replacement.shipping);
+    for line in &replacement.lines {
+        let sku = line.sku.clone();
+        if let Some(price) = line.unit_price {
+            content.unit_prices.insert(sku.clone(), price);
+        }
+        if let Ok(quantity) = Quantity::new(line.quantity) {
+            content.fields.lines.push(UnitsOf { sku, quantity });
+        }
+    }
+    content
+}
+
 fn good<'a>(goods: &'a [Good], sku: &Sku) -> Option<&'a Good> {
     goods.iter().find(|good| good.sku == *sku)
 }
@@ -81,26 +98,14 @@ fn rounding_gap(quote: &Quote, totals: &BTreeMap<Sku, i64>, shipping: i64) -> i6
 }
 
 impl App {
-    /// The draft of a replacement, without its store credit. If the order's shipping method does not
-    /// take it, it has the cheapest one.
+    /// Prices [`content_of`]. If the order's shipping method does not take it, it gets the cheapest one.
     pub(super) async fn draft_of(
         &self,
         context: &CallContext,
         order: &OrderAggregate,
         replacement: &Replacement,
     ) -> Result<(DraftContent, Priced), ProblemResponse> {
-        let mut content = DraftContent::following(order);
-        content.fields.free_shipping = replacement.shipping == 0;
-        content.shipping_price = (replacement.shipping > 0).then_some(replacement.shipping);
-        for line in &replacement.lines {
-            let sku = line.sku.clone();
-            if let Some(price) = line.unit_price {
-                content.unit_prices.insert(sku.clone(), price);
-            }
-            if let Ok(quantity) = Quantity::new(line.quantity) {
-                content.fields.lines.push(UnitsOf { sku, quantity });
-            }
-        }
+        let mut content = content_of(order, replacement);
         let mut priced = Box::pin(self.price_draft(context, &content)).await;
         if priced.as_ref().is_err_and(|refusal| refusal.0.status < 500)
             && content.fields.shipping_method.take().is_some()
