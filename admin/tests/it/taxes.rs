@@ -24,7 +24,7 @@ async fn in_texas() -> Shop {
             200,
             json!({"items": [texas], "next_cursor": "US-TX"}),
         ),
-        ("GET taxes/US-TX", 200, texas.clone()),
+        ("GET taxes/US%2DTX", 200, texas.clone()),
         ("POST taxes", 201, texas),
         ("GET local-tax-rates", 200, json!({"items": [table]})),
         ("GET markets", 200, json!({"items": [market]})),
