@@ -104,11 +104,22 @@ async fn only_what_can_leave_gets_a_label_and_ships_once() {
     let shopper = new_guest(&orders);
     shopper.fill(&[("MUG", 1)]).await;
     let wanted = json!({"delivery_address": {"country": "DE"}, "shipping_method": "main-street"});
-    let quote = ask_quote(&shopper, wanted).await.expect(200).json();
+    let quote = eventually("the place for pickup", async || {
+        let (status, quote) = ask_quote(&shopper, &wanted).await.parts();
+        (status == 200).then_some(quote)
+    })
+    .await;
     let checkout = shopper.checkout(json!({"quote_id": quote["quote_id"]}));
     let picked_up = checkout.new_key().await.expect(201).json();
     let picked_up = picked_up["id"].as_str().unwrap();
     assert_eq!(preview(&staff, picked_up).await["obstacle"], "pick_up");
+
+    running.sell("CHAIR", "on_order", 20_000, Some(3)).await;
+    running.until_for_sale("CHAIR").await;
+    let chair = new_guest(&orders).buy(&[("CHAIR", 1)]).await;
+    command(&chair, "pay", json!({})).await;
+    let awaited = preview(&staff, &chair).await;
+    assert_eq!(awaited["packages"][0]["is_backordered"], true, "{awaited}");
 
     running.sell("CARD", "gift_card", 1_000, None).await;
     let card = new_guest(&orders).buy(&[("CARD", 1)]).await;
