@@ -524,7 +524,7 @@ pub(crate) const ALL: &[Page] = &[
         &[
             MARKETS,
             ("taxes", "taxes?limit=200"),
-            ("published", "products?state=published&limit=50"),
+            ("variants", "products/variants?limit=50"),
         ],
     ),
     page(

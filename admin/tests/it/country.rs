@@ -6,12 +6,17 @@ use crate::shop::Shop;
 
 #[tokio::test]
 async fn the_checklist_asks_for_the_country_and_the_business_lists_what_does_not_fit() {
-    let markets = json!({"items": [{"id": "default", "default_country": "DE", "countries": []}]});
-    let taxes = json!({"items": [{"id": "AT", "country": "AT"}], "next_cursor": null});
+    let markets = json!({"items": [{"id": "default", "default_country": "DE", "countries": [], "currency": "EUR"}]});
+    let taxes = json!({"items": [{"id": "AT", "country": "AT", "rates": {"standard": 200_000}}], "next_cursor": null});
     let shop = Shop::start(&[
         ("GET business", 200, json!({"zone": "Europe/Berlin"})),
         ("GET markets", 200, markets),
         ("GET taxes", 200, taxes),
+        (
+            "GET products/variants",
+            200,
+            json!({"items": [{"price": {"amount": 900, "currency": "GBP"}}]}),
+        ),
     ])
     .await;
     let saved = shop
@@ -27,6 +32,7 @@ async fn the_checklist_asks_for_the_country_and_the_business_lists_what_does_not
         "No market is set up for United States",
         "consumer rules of Germany",
         "Tax rates apply in: Austria",
+        "Products priced in GBP",
         "Add each state in which you are registered",
     ] {
         page.has(part);

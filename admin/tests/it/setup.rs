@@ -31,6 +31,11 @@ async fn the_checklist_follows_the_state_of_the_shop() {
             200,
             json!({"lacks_provider": true, "to_ship": 0, "failed_payments": 0, "returns": 0}),
         ),
+        (
+            "GET checkout-settings",
+            200,
+            json!({"requires_payment_method": false, "version": 0}),
+        ),
         ("GET markets", 200, preset("market")),
         ("GET shipping", 200, preset("shipping")),
         ("GET taxes", 200, preset("tax")),

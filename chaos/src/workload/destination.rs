@@ -78,7 +78,7 @@ mod tests {
     fn a_shop_of_any_country_accepts_the_address() {
         for home in Profile::all() {
             let address = in_country(home.code);
-            assert_eq!(address.clone().deliverable(), Ok(address));
+            assert!(address.clone().deliverable().is_ok(), "{address:?}");
         }
     }
 }

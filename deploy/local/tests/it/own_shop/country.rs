@@ -64,7 +64,9 @@ async fn crawl(client: &Client, start: &[&str]) -> (Vec<String>, BTreeSet<String
     while let Some(path) = open.pop_front() {
         assert!(known.len() < MAX_PAGES, "{known:?}");
         let reply = client.get(&path).await;
-        assert!(reply.status != 500, "{path}: {reply}");
+        if reply.status == 500 {
+            found.push(format!("{path}: {reply}"));
+        }
         if reply.status != 200 || !reply.text.contains("<html") {
             continue;
         }
