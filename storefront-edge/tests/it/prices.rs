@@ -18,7 +18,7 @@ async fn the_total_follows_the_address_and_the_shopper_buys_at_that_price() {
     let guest = Guest::start(&[]).await;
     // The edge cannot know the price before the shopper chooses a country.
     let page = guest.get("/checkout").await.text;
-    has(&page, &["Calculate total", "Subtotal", "$40.00"]);
+    has(&page, &["Calculate total", "Estimated total", "$40.00"]);
     assert!(!page.contains("Buy now"), "{page}");
 
     let updated = guest

@@ -307,7 +307,7 @@ one-more = Add one { $title }
 remove = Remove
 take-fewer = Change quantity to { $count }
 total = Total
-before-delivery = Subtotal
+before-delivery = Estimated total
 total-later = Taxes and shipping calculated at checkout.
 check-out = Check out
 
