@@ -5,7 +5,7 @@ use std::time::Duration;
 use chaos::audit;
 use deploy_api::ProcessKind;
 use serde_json::json;
-use test_support::{Client, field, until};
+use test_support::{Client, field, settle, until};
 
 use crate::{
     forms::{add_to_cart, assert_has, quote_fields, target_of},
@@ -89,8 +89,10 @@ async fn an_added_item_is_ordered_with_its_link_and_ships_with_the_first_order()
     let used = browser.form("/cart/pay", open).await.expect(409);
     used.has("already been used");
 
-    running.settle().await;
-    assert_has(&dashboard.page(&draft).await, &[second]);
+    until("the draft to name its order", async || {
+        dashboard.page(&draft).await.contains(second)
+    })
+    .await;
     let slip = format!("/orders/packing-slips?items={first}");
     assert_has(&dashboard.page(&slip).await, &[" + "]);
     let parcel = [
@@ -111,8 +113,11 @@ async fn an_added_item_is_ordered_with_its_link_and_ships_with_the_first_order()
         .await;
     }
 
-    running.settle().await;
     let topology = running.topology();
+    let audited = [ProcessKind::Inventory, ProcessKind::Orders];
+    let mut processes = running.topology().processes;
+    processes.retain(|process| audited.contains(&process.kind));
+    settle(processes.into_iter().map(|process| process.admin.unwrap())).await;
     let report = audit::read_sale(&topology, Duration::ZERO).await.unwrap();
     let report = format!("{:?}", report.violations);
     for subject in [first, second, id, &sku] {
