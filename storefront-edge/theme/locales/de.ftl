@@ -304,7 +304,7 @@ remove = Entfernen
 take-fewer = Stattdessen { $count } nehmen
 total = Summe
 before-delivery = Vor dem Versand
-total-later = Versand und Steuer sehen Sie an der Kasse, bevor Sie kaufen.
+total-later = Die endgültige Summe sehen Sie, bevor Sie kaufen.
 check-out = Zur Kasse
 
 field-code = Rabattcode oder Gutschein

@@ -308,7 +308,7 @@ remove = Remove
 take-fewer = Change quantity to { $count }
 total = Total
 before-delivery = Estimated total
-total-later = Taxes and shipping calculated at checkout.
+total-later = You see the final total before you pay.
 check-out = Check out
 
 # Discounts and gift cards. `count` and `price` say what the cart still needs for a code.
