@@ -20,6 +20,7 @@ taxes-local-summary = { $count ->
     [one] { $count } ZIP-Code
    *[other] { $count } ZIP-Codes
     }, { $lowest } % bis { $highest } %, hochgeladen am { $day }
+taxes-category-rate = { $category } { $rate } %
 taxes-local-file = Steuertabelle dieses Bundesstaats
 taxes-local-help = Eine Tabelle wie die von Avalara, mit den Spalten State, ZipCode, TaxRegionName und EstimatedCombinedRate. Sie ersetzt alle bisherigen lokalen Sätze dieses Bundesstaats. Befreite Kategorien bleiben befreit. Die Sätze ändern sich, laden Sie also regelmäßig eine neue Tabelle hoch.
 taxes-local-delete = Lokale Sätze löschen

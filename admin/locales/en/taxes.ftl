@@ -20,6 +20,7 @@ taxes-local-summary = { $count ->
     [one] { $count } ZIP code
    *[other] { $count } ZIP codes
     }, { $lowest }% to { $highest }%, uploaded on { $day }
+taxes-category-rate = { $category } { $rate }%
 taxes-local-file = Rate table of this state
 taxes-local-help = A table such as Avalara’s, with the columns State, ZipCode, TaxRegionName and EstimatedCombinedRate. It replaces all earlier local rates of this state. Exempt categories stay exempt. Rates change, so upload a new table regularly.
 taxes-local-delete = Delete local rates
