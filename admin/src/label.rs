@@ -8,6 +8,16 @@ use crate::i18n::{self, t};
 /// Objects whose entries have a name of their own, such as an SKU.
 const NAMED: &[&str] = &["variants", "translations", "pages", "rates", "categories"];
 
+/// Fields that have a text for each language.
+const TRANSLATED: &[&str] = &[
+    "title",
+    "text",
+    "headline",
+    "description",
+    "seo_title",
+    "seo_description",
+];
+
 pub(crate) fn capitalized(text: &str) -> String {
     let mut letters = text.chars();
     match letters.next() {
@@ -18,6 +28,14 @@ pub(crate) fn capitalized(text: &str) -> String {
 
 /// Returns the name of a field as staff know it: `Price of LAMP` for `variants.LAMP.price.amount`.
 pub(crate) fn label(path: &str) -> String {
+    let mut parts = path.rsplit('.');
+    if let (Some(language), Some(field)) = (parts.next(), parts.next())
+        && language.len() == 2
+        && TRANSLATED.contains(&field)
+    {
+        let name = label(&path[..path.len() - language.len() - 1]);
+        return format!("{name} ({language})");
+    }
     let path = path.strip_prefix("draft.").unwrap_or(path);
     let (object, entry, field) = match path.split_once('.') {
         // A SKU can contain points, and a field never does.
@@ -74,6 +92,8 @@ mod tests {
             ("draft.effect.off.ppm", "Percent off"),
             ("delivery_address.postal_code", "Postal code"),
             ("rates.standard", "Rate of standard"),
+            ("text.en", "Text (en)"),
+            ("pages.returns.text.de", "Text of returns (de)"),
             ("tags[2]", "Tags, row 3"),
         ] {
             assert_eq!(label(path), expected, "{path}");
