@@ -107,7 +107,10 @@ pub(crate) async fn answer(
         .got
         .push((request, serde_json::from_slice(&body).unwrap_or_default()));
     // The units of a file have no version, which would look like one more SKU.
-    let etag = (!path.starts_with("products/import/stock")).then_some([("etag", "\"3\"")]);
+    let is_file = path.starts_with("products/import/stock");
+    // The checklist reads from its version whether somebody has chosen.
+    let keeps_version = path == "checkout-settings";
+    let etag = (!is_file && !keeps_version).then_some([("etag", "\"3\"")]);
     let sellers = services.has_sellers.then_some([("has-sellers", "true")]);
     (
         StatusCode::from_u16(status).unwrap(),
