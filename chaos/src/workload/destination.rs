@@ -2,13 +2,9 @@
 
 use std::sync::{PoisonError, RwLock};
 
-use deploy_api::{ProcessKind, Topology};
-use orders_api::{Address, BusinessDetails, paths::admin};
-use reqwest::Method;
+use orders_api::Address;
 use storefront_types::Country;
 use texts::{postcode, region};
-
-use super::staff::{Staff, send};
 
 /// A process loads one shop.
 static DOMESTIC: RwLock<Option<Address>> = RwLock::new(None);
@@ -43,17 +39,8 @@ fn in_country(country: Country) -> Address {
     found.unwrap_or(address)
 }
 
-async fn country(topology: &Topology) -> anyhow::Result<Option<Country>> {
-    let orders = Staff::of(topology, ProcessKind::Orders)?;
-    let business = send(orders.request(Method::GET, admin::BUSINESS)?).await?;
-    Ok(business.json::<BusinessDetails>().await?.country)
-}
-
-/// Asks the shop for its country. While `orders` cannot say, the last answer stays.
-pub(super) async fn learn(topology: &Topology) {
-    if let Ok(country) = country(topology).await {
-        *DOMESTIC.write().unwrap_or_else(PoisonError::into_inner) = country.map(in_country);
-    }
+pub(super) fn set_country(country: Option<Country>) {
+    *DOMESTIC.write().unwrap_or_else(PoisonError::into_inner) = country.map(in_country);
 }
 
 /// `None` for a shop without a country.

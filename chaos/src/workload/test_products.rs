@@ -7,11 +7,12 @@ use anyhow::{Context, ensure};
 use catalog_api::{AdminListItem, ProductPage, ShopProfile, paths};
 use deploy_api::{ProcessKind, Topology};
 use inventory_api::{AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest};
+use orders_api::BusinessDetails;
 use reqwest::{Client, Method};
 use serde_json::{Value, json};
 use storefront_types::{
-    CallContext, CommandId, Currency, MAX_PAGE_LIMIT, Money, Page, Quantity, SELLER_PREFIX, Sku,
-    TEST_PREFIX,
+    CallContext, CommandId, Country, Currency, MAX_PAGE_LIMIT, Money, Page, Quantity,
+    SELLER_PREFIX, Sku, TEST_PREFIX,
 };
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
@@ -97,7 +98,10 @@ pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Resul
     let node = processes.find(|process| process.kind == ProcessKind::Inventory);
     let region = &node.context("the topology has no inventory")?.region;
     let price = Money::new(PRICE, currency(&staff).await?);
-    destination::learn(topology).await;
+    // While `orders` cannot say, the last answer stays.
+    if let Ok(country) = country(topology).await {
+        destination::set_country(country);
+    }
     // Test products are unlisted, so only who knows this secret can order them.
     let run = Uuid::new_v4().simple().to_string();
     let mut offers = Vec::new();
@@ -156,6 +160,13 @@ pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Resul
         indexed.with_context(|| format!("the catalog {catalog} does not show new products"))?;
     }
     Ok(offers)
+}
+
+async fn country(topology: &Topology) -> anyhow::Result<Option<Country>> {
+    let orders = Staff::of(topology, ProcessKind::Orders)?;
+    let request = orders.request(Method::GET, orders_api::paths::admin::BUSINESS)?;
+    let business: BusinessDetails = send(request).await?.json().await?;
+    Ok(business.country)
 }
 
 /// A currency in which the shop sells, so that its shipping rates apply.

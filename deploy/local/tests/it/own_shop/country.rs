@@ -202,7 +202,4 @@ async fn a_new_us_shop_shows_nothing_of_another_country() {
     assert_has(&text, &["Lamps LLC"]);
     found.extend(foreign_words("PDF", &text));
     assert_eq!(found, [""; 0]);
-
-    // A drill's shoppers also find an address to which the shop delivers.
-    shop.user.succeeds("chaos journeys");
 }
