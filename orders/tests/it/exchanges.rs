@@ -51,7 +51,7 @@ async fn open() -> (Shop, ServiceProcess) {
     for sku in ["M", "L", "MUG"] {
         shop.running.receive(sku, "eu-1", 10).await;
     }
-    let rates = json!({"rates": [{"price": 500}]});
+    let rates = json!({"currency": "USD", "rates": [{"price": 500}]});
     let staff = as_owner(&orders);
     edit(&staff, "shipping/standard", rates).await.expect(200);
     winter(&orders, 10).await;
