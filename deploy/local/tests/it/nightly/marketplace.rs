@@ -194,7 +194,7 @@ async fn buy(shopper: &mut Person) -> String {
     ]);
     shopper.press("[formaction$='#delivery']");
     shopper.click("[name='method.oilmill'][value=oilmill_post]");
-    let is_priced = "document.querySelector('#sum .button').innerText.includes('€130.99')";
+    let is_priced = "document.querySelector('#sum .total').innerText.includes('€130.99')";
     shopper
         .page
         .wait("the price with the oil by post", is_priced);

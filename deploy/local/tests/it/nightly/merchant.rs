@@ -354,7 +354,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     page.visit(&order);
     page.wait(
         "the packer's order",
-        "document.querySelector('.name')?.innerText == 'Pat, packer' && document.readyState == 'complete'",
+        "document.querySelector('.name')?.innerText == 'Pat' && document.readyState == 'complete'",
     );
     let seen = page.run("document.documentElement.outerHTML");
     let seen = seen.as_str().unwrap();
