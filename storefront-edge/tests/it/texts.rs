@@ -5,7 +5,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 use orders_api::OrderStatus;
 
 /// Released templates use these texts, and merchants' themes have copies of those.
-const FOR_OLDER_THEMES: &[&str] = &["home-headline", "home-small"];
+const FOR_OLDER_THEMES: &[&str] = &["home-small"];
 
 /// Name and content of the files in a folder of this crate.
 fn files(folder: &str) -> Vec<(String, String)> {
