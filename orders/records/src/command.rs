@@ -200,6 +200,12 @@ pub struct Replacement {
     pub shipping: i64,
 }
 
+impl Replacement {
+    pub(crate) fn keeps_price(&self) -> bool {
+        self.lines.iter().any(|line| line.unit_price.is_some())
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct ReplacementLine {
     pub sku: Sku,

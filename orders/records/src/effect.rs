@@ -12,7 +12,7 @@ use uuid::{Builder, Uuid};
 
 use crate::{
     accepted::AcceptedOrder,
-    command::{Change, Command},
+    command::{Change, Command, Replacement},
     places::{self, Allocation},
     state::OrderState,
 };
@@ -252,6 +252,12 @@ pub(crate) fn with_stock_details(
         Change::Cancelled { .. } | Change::CancelledInPart { .. }
     ) {
         return effects;
+    }
+    // A replacement at the price paid has the discount, so the coupon stays used.
+    if command.replacement().is_some_and(Replacement::keeps_price) {
+        effects.retain(
+            |effect| !matches!(&effect.body, EffectBody::Restock { sku, .. } if is_coupon(sku)),
+        );
     }
     for effect in &mut effects {
         if let EffectBody::Restock {

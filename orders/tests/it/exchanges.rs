@@ -180,6 +180,8 @@ async fn an_exchange_moves_only_the_difference_and_happens_once() {
     at_rest(&staff, &unshipped).await;
     assert!(given_back(&shop.provider, &unshipped).await.is_empty());
     assert_eq!(balances(running, &staff, &unshipped).await, [0]);
+    let uses_left = running.stock("coupon:winter").await.on_hand();
+    assert_eq!(uses_left, 8, "the replacement has the discount");
 }
 
 fn credit_lamp(staff: &Staff, order: &str) -> Request {

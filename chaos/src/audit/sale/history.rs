@@ -43,7 +43,8 @@ impl History {
         for (line, state) in self.lines(record).filter(|(_, state)| state.to_restock > 0) {
             all.entry(&line.sku).or_default().due += state.to_restock.unsigned_abs();
         }
-        if record.first(ChangeKind::Cancelled).is_some() {
+        let mut changes = record.transitions.iter();
+        if changes.any(|(_, change)| change.frees_coupons()) {
             let redeemed = record.redeemed.iter();
             for (sku, uses) in redeemed.filter(|(sku, _)| sku.starts_with(COUPON_PREFIX)) {
                 all.entry(sku).or_default().due += uses.unsigned_abs();

@@ -215,6 +215,26 @@ pub(super) struct Change {
     pub(super) covers: Option<Covers>,
     /// Releases up to `2eb37e8e` did not store it.
     pub(super) breakdown: Option<Breakdown>,
+    /// What the shopper gets in an exchange.
+    replacement: Option<Replacement>,
+}
+
+impl Change {
+    /// A replacement at the price paid keeps the coupons used.
+    pub(super) fn frees_coupons(&self) -> bool {
+        let mut lines = self.replacement.iter().flat_map(|one| &one.lines);
+        self.kind == ChangeKind::Cancelled && lines.all(|line| line.unit_price.is_none())
+    }
+}
+
+#[derive(Debug, Deserialize)]
+struct Replacement {
+    lines: Vec<ReplacementLine>,
+}
+
+#[derive(Debug, Deserialize)]
+struct ReplacementLine {
+    unit_price: Option<i64>,
 }
 
 #[derive(Debug, Deserialize)]
