@@ -1,4 +1,4 @@
-//! What the shop's country changes on pages: dates, weights, carriers and currency.
+//! What the shop's country changes on pages: dates, amounts, weights, carriers and currency.
 
 use std::sync::Arc;
 
@@ -10,7 +10,7 @@ use texts::{
 };
 
 use crate::{
-    language::{Language, with_decimal_sign},
+    language::{Language, formats, with_decimal_sign},
     weight,
 };
 
@@ -30,6 +30,17 @@ fn current() -> Option<&'static Profile> {
 /// How the current language writes dates in the shop's country.
 pub(crate) fn dates() -> Arc<Formats> {
     Formats::in_country(Language::current().tag(), current())
+}
+
+/// Staff type amounts with the decimal sign of their language, so pages never show another one.
+pub(crate) fn amounts() -> Arc<Formats> {
+    let local = dates();
+    let plain = formats();
+    if local.decimal_sign() == plain.decimal_sign() {
+        local
+    } else {
+        plain
+    }
 }
 
 fn carriers() -> Vec<&'static str> {

@@ -19,7 +19,7 @@ use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::form
 
 use crate::{
     availability,
-    country::{COUNTRY, dates},
+    country::{COUNTRY, amounts, dates},
     i18n,
     label::label,
     language::{Language, formats, with_decimal_sign},
@@ -28,7 +28,7 @@ use crate::{
 
 /// `€1,204.95`.
 pub(crate) fn money(money: Money) -> String {
-    formats().money(money)
+    amounts().money(money)
 }
 
 /// The amount as staff type it: `1204.95`, or `1204,95`. Every language reads it alike.
@@ -350,6 +350,11 @@ mod tests {
         assert_eq!(text(123_456_789, "EUR"), "€1,234,567.89");
         assert_eq!(text(-500, "JPY"), "−¥500".to_owned());
         assert_eq!(text(5, "CHF"), "CHF\u{a0}0.05".to_owned());
+        let home = |code: &str| Some(Profile::of(code.parse().unwrap()));
+        let in_india = in_country(home("IN"), || text(12_500_000, "INR"));
+        assert_eq!(in_india, "₹1,25,000.00");
+        let in_germany = in_country(home("DE"), || text(120_495, "EUR"));
+        assert_eq!(in_germany, "€1,204.95");
         assert_eq!(decimal(1990, "EUR"), "19.90".to_owned());
         assert_eq!(percent(75_000), "7.5".to_owned());
         assert_eq!(percent(190_000), "19".to_owned());
