@@ -604,6 +604,7 @@ credit-retained = Nicht erstattet
 store-credit = Guthaben
 store-credit-use = Geben Sie den Code an der Kasse ein, um mit dem restlichen Guthaben zu bezahlen.
 store-credit-sent = Der Code steht in unserer Nachricht zur Erstattung.
+store-credit-issued = Diesen Betrag haben wir gutgeschrieben. Bei einem Umtausch bezahlt er den Ersatz, der eine eigene Bestellung ist.
 cancel-order = Diese Bestellung stornieren
 cancel-rest = Alles stornieren, was noch nicht unterwegs ist
 cancel-why = Das lässt sich nicht rückgängig machen. Was Sie für diese Artikel bezahlt haben, senden wir zurück.

@@ -616,6 +616,7 @@ credit-retained = Not refunded
 store-credit = Store credit
 store-credit-use = Enter the code at the checkout to pay with what is left of it.
 store-credit-sent = Our message about the refund has the code.
+store-credit-issued = This is the amount that we issued. In an exchange, it pays for the replacement, which is an order of its own.
 cancel-order = Cancel order
 cancel-rest = Cancel unshipped items
 cancel-why = You cannot undo this. We will refund what you paid for these items.
