@@ -164,7 +164,7 @@ async fn an_exchange_moves_only_the_difference_and_happens_once() {
     orders.settle().await;
     let mut cancel = swap("M", "L");
     cancel["goods"] = "cancel".into();
-    let mut dying = shop.orders(Some("transition")).await;
+    let mut dying = shop.orders(Some("after-transition")).await;
     let lost = act(&as_owner(&dying), &unshipped, "exchanges", &cancel).key("crash");
     assert!(lost.try_send().await.is_err());
     dying.crashed().await;
