@@ -65,6 +65,7 @@ async fn public_routes(api: &Api) -> Vec<String> {
     let routes: Vec<String> = public
         .map(|(path, _)| path.replace("{id_or_handle}", "calm-far"))
         .map(|path| path.replace("/v1/sellers/{id}", "/v1/sellers/nobody"))
+        .map(|path| path.replace("/v1/collections/{handle}", "/v1/collections/none"))
         .map(|path| path.replace("/v1/delivery", "/v1/delivery?currency=USD"))
         .collect();
     assert!(routes.len() >= 8, "{routes:?}");
