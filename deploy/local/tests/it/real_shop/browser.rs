@@ -112,10 +112,8 @@ impl Browser {
             "{const country = document.querySelector('[name=country]'); country.value = 'DE';
                 country.dispatchEvent(new Event('change', {bubbles: true}))}",
         );
-        let address = "document.querySelector('#address').innerText";
-        self.see(&format!(
-            "{address}.indexOf('Postal') < {address}.indexOf('City')"
-        ));
+        // The new country's layout comes with its quote.
+        self.see("/Postal[^]*City/.test(document.querySelector('#address').innerText)");
         let typed = [
             ("[name=contact]", email),
             ("[name=name]", "Ada Moreno"),
