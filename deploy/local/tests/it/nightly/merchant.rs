@@ -249,10 +249,9 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "(() => {const country = document.querySelector('[name=country]'); country.value = 'DE';
             country.dispatchEvent(new Event('change', {bubbles: true}))})()",
     );
-    let address = "document.querySelector('#address').innerText";
     page.wait(
         "the form of German addresses",
-        &format!("{address}.indexOf('Postal') < {address}.indexOf('City')"),
+        "/Postal[^]*City/.test(document.querySelector('#address').innerText)",
     );
     submit(&mut page, &[], "#sum .button");
     page.wait(

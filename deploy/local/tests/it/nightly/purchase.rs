@@ -115,7 +115,10 @@ async fn a_shopper_buys_with_the_keyboard_and_every_page_is_accessible() {
         "Germany",
         "document.querySelector('[name=country]').value == 'DE'",
     );
-    page.wait("the form of German addresses", "document.querySelector('#address').innerText.indexOf('Postal') < document.querySelector('#address').innerText.indexOf('City')");
+    page.wait(
+        "the form of German addresses",
+        "/Postal[^]*City/.test(document.querySelector('#address').innerText)",
+    );
     for (name, text) in &TYPED[1..] {
         tab_to(&mut page, &format!("[name={name}]"));
         insert(&mut page, text);
