@@ -130,7 +130,7 @@ def is_parameter(root: type, name: str) -> bool:
     """Whether the library declares a parameter such as `line_items[0][quantity]`."""
     module = sys.modules[root.__module__]
     declared: type | None = root
-    for part in re.findall(r"[a-z_]+", name):
+    for part in re.findall(r"[a-z_][a-z_0-9]*", name):
         if declared is None or part not in declared.__annotations__:
             return False
         if part == "metadata":
