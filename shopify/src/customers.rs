@@ -52,7 +52,6 @@ static COLUMNS: Columns = Columns {
         ADDRESS.country,
     ],
     unstored: &[ID],
-    fallback: None,
     amounts: &[],
     key,
 };

@@ -144,9 +144,8 @@ impl<R: Read + Seek> Runs<R> {
             if row.check().is_ok() {
                 let columns = self.is_filled.len().max(whole.cells.len());
                 self.is_filled.resize(columns, false);
-                let used = row.used_fallback();
                 for (at, text) in whole.cells.iter().enumerate() {
-                    if !self.is_filled[at] && used != Some(at) {
+                    if !self.is_filled[at] {
                         self.is_filled[at] = !cell::written(Some(text)).is_empty();
                     }
                 }

@@ -76,6 +76,7 @@ pub(crate) static COLUMNS: Columns = Columns {
         TAX,
         REFUNDED,
         SKU,
+        PHONE,
         BILLING_NAME,
         SHIPPING_NAME,
         ADDRESS.company,
@@ -86,8 +87,7 @@ pub(crate) static COLUMNS: Columns = Columns {
         ADDRESS.postal_code,
         ADDRESS.country,
     ],
-    unstored: &[DUTIES, LINE_DISCOUNT, PHONE],
-    fallback: Some((PHONE, EMAIL)),
+    unstored: &[DUTIES, LINE_DISCOUNT],
     amounts: &[TOTAL, PRICE],
     key,
 };
@@ -98,8 +98,6 @@ pub struct OrderRecord {
     /// The row with its totals.
     pub row: u64,
     pub order: ImportedOrder,
-    /// An order with an email address does not store it, but it can show that the person was erased.
-    pub phone_number: Option<String>,
     gaps: Gaps,
     /// The columns that the file lacks, or that have a bad cell in this order.
     unknown: Vec<Column>,
@@ -123,6 +121,7 @@ impl OrderRecord {
                 ImportedCustomer {
                     name: or_stored(BILLING_NAME).name.clone(),
                     contact: or_stored(EMAIL).contact.clone(),
+                    phone_number: or_stored(PHONE).phone_number.clone(),
                     shipping_address: address.map(|one| self.gaps.filled(one, stored_address)),
                 }
             });
@@ -279,10 +278,6 @@ fn record(
     Ok(OrderRecord {
         row: head.number,
         order,
-        phone_number: head
-            .optional(PHONE, |text| phone_number(head, text))
-            .ok()
-            .flatten(),
         gaps: ADDRESS.gaps(head),
         unknown: unknown(head, notes),
         adds_up,
@@ -301,12 +296,13 @@ fn unknown(head: &Row, notes: &Notes) -> Vec<Column> {
         REFUNDED,
         SKU,
         TITLE,
+        PHONE,
     ];
     let has_name = (head.has(BILLING_NAME) || head.has(SHIPPING_NAME))
         && !notes.has_lost(&[BILLING_NAME, SHIPPING_NAME]);
     let has_address = ADDRESS.is_known(head, notes) && !notes.has_lost(&[SHIPPING_NAME]);
     let has_contact =
-        (head.has(PHONE) || !head.raw(EMAIL).is_empty()) && !notes.has_lost(&[EMAIL, PHONE]);
+        (notes.knows(head, PHONE) || !head.raw(EMAIL).is_empty()) && !notes.has_lost(&[EMAIL]);
     let combined = [
         (EMAIL, has_contact),
         (BILLING_NAME, has_name),
@@ -380,20 +376,19 @@ fn status(row: &Row, column: Column, notes: &mut Notes) -> String {
     text.trim_end_matches('.').to_lowercase().replace(' ', "_")
 }
 
-fn phone_number(row: &Row, text: &str) -> Result<String, Message> {
-    row::phone_number(text, ADDRESS.country(row))
-}
-
 fn customer(row: &Row, notes: &mut Notes) -> ImportedCustomer {
     let email = notes.read(row, EMAIL, row::email);
-    let contact = email.or_else(|| notes.read(row, PHONE, |text| phone_number(row, text)));
+    let phone_number = notes.read(row, PHONE, |text| {
+        row::phone_number(text, ADDRESS.country(row))
+    });
     let recipient = notes.read(row, SHIPPING_NAME, row::name);
     let recipient = recipient.unwrap_or_default();
     let shipping_address = ADDRESS.read(row, &recipient, notes);
     let payer = notes.read(row, BILLING_NAME, row::name);
     ImportedCustomer {
         name: payer.unwrap_or(recipient),
-        contact,
+        contact: email.or_else(|| phone_number.clone()),
+        phone_number,
         shipping_address,
     }
 }

@@ -47,8 +47,6 @@ pub(crate) struct Columns {
     pub(crate) optional: &'static [Column],
     /// These only help to check the others.
     pub(crate) unstored: &'static [Column],
-    /// An unstored column that is stored after all in rows where the second one is empty.
-    pub(crate) fallback: Option<(Column, Column)>,
     /// These show how the file writes numbers.
     pub(crate) amounts: &'static [Column],
     /// Rows with the same key belong together, unless it is empty.
@@ -85,7 +83,6 @@ pub(crate) struct Layout {
     cells: BTreeMap<&'static str, usize>,
     stored: Vec<usize>,
     paragraphs: Vec<usize>,
-    fallback: Option<(usize, Column)>,
 }
 
 impl Layout {
@@ -117,9 +114,6 @@ impl Layout {
             cells,
             stored: stored().filter_map(find).collect(),
             paragraphs: paragraphs.collect(),
-            fallback: columns
-                .fallback
-                .and_then(|(column, usual)| Some((find(&column)?, usual))),
         })
     }
 
@@ -162,12 +156,6 @@ impl Row {
             cells,
             damage,
         }
-    }
-
-    /// The position in the file of the fallback column, if this row needs it.
-    pub(crate) fn used_fallback(&self) -> Option<usize> {
-        let (at, usual) = self.layout.fallback?;
-        self.raw(usual).is_empty().then_some(at)
     }
 
     /// Estimates its memory.

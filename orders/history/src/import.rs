@@ -66,7 +66,6 @@ struct Known {
     stored: Option<ImportedOrder>,
     is_number_taken: bool,
     is_contact_erased: bool,
-    is_phone_number_erased: bool,
 }
 
 /// One result for each record.
@@ -78,26 +77,17 @@ async fn look_up(
     let mut numbers = Vec::new();
     let mut contacts = Vec::new();
     let mut phone_numbers = Vec::new();
-    for OrderRecord {
-        order,
-        phone_number,
-        ..
-    } in records
-    {
-        phone_numbers.push(phone_number.as_deref());
+    for OrderRecord { order, .. } in records {
         ids.push(order.id);
         numbers.push(order.number.as_str());
-        contacts.push(
-            order
-                .customer
-                .as_ref()
-                .and_then(|one| one.contact.as_deref()),
-        );
+        let customer = order.customer.as_ref();
+        contacts.push(customer.and_then(|one| one.contact.as_deref()));
+        phone_numbers.push(customer.and_then(|one| one.phone_number.as_deref()));
     }
     let read = sqlx::query_as(
         "select (select content from imported_order where id = new.id) as stored,
                 (select id from imported_order where number = lower(ltrim(new.number, '#')) limit 1) is not null as is_number_taken,
-                is_erased(new.contact) as is_contact_erased, is_erased(new.phone_number) as is_phone_number_erased
+                (is_erased(new.contact) or is_erased(new.phone_number)) as is_contact_erased
          from unnest($1::uuid[], $2::text[], $3::text[], $4::text[]) with ordinality as new (id, number, contact, phone_number, nth) order by nth",
     );
     read.bind(ids)
@@ -123,8 +113,7 @@ fn changes(records: &[OrderRecord], known: Vec<Known>) -> (Vec<ImportedOrder>, I
             Some(stored) => record.correcting(stored),
             None => record.order.clone(),
         };
-        let would_return = known.stored.is_none() && known.is_phone_number_erased;
-        if known.is_contact_erased || would_return || order.customer.is_none() {
+        if known.is_contact_erased || order.customer.is_none() {
             // The file may name the erased person by mistake, and a removal is final.
             order.customer = known
                 .stored
@@ -157,7 +146,8 @@ async fn save(sql: &mut PgConnection, orders: &[ImportedOrder]) -> Result<(), sq
         "insert into imported_order (id, number, placed_at, contact, content)
          select (one ->> 'id')::uuid, lower(ltrim(one ->> 'number', '#')), (one ->> 'placed_at')::timestamptz,
                 one #>> '{customer,contact}', one
-         from (select case when is_erased(given #>> '{customer,contact}') then given - 'customer' else given end as one
+         from (select case when is_erased(given #>> '{customer,contact}') or is_erased(given #>> '{customer,phone_number}')
+                           then given - 'customer' else given end as one
                from jsonb_array_elements($1) given offset 0) new
          on conflict (id) do update
          set contact = case when imported_order.content ? 'customer' then excluded.contact end,

@@ -54,7 +54,8 @@ impl History {
             Filter::Matching { contacts, number } => sqlx::query_scalar::<_, Json<ImportedOrder>>(
                 "with found as materialized (
                      select id, placed_at, content from imported_order
-                     where contact = any($4) or number = lower(ltrim($5, '#')))
+                     where contact = any($4) or content #>> '{customer,phone_number}' = any($4)
+                         or number = lower(ltrim($5, '#')))
                  select content from found
                  where (placed_at, id) < (coalesce($1::timestamptz, 'infinity'), $2)
                  order by placed_at desc, id desc limit $3",
@@ -75,7 +76,8 @@ impl History {
     /// Keeps the rows, so that another import of the same file does not restore the customer.
     pub(crate) async fn erase(&self, contacts: &[String]) -> Result<(), DatabaseError> {
         let erase = sqlx::query(
-            "update imported_order set contact = null, content = content - 'customer' where contact = any($1)",
+            "update imported_order set contact = null, content = content - 'customer'
+             where contact = any($1) or content #>> '{customer,phone_number}' = any($1)",
         );
         within(erase.bind(contacts).execute(&self.sql))
             .await

@@ -86,6 +86,16 @@ async fn a_corrected_file_corrects_an_order_and_restores_no_erased_customer() {
             .await,
         0
     );
+
+    let phone = "+4915112345671";
+    let both = row(3, "eve@example.org").replace('\n', &format!(",{phone}\n"));
+    let both = format!("{}{both}", HEADER.replace('\n', ",Phone\n"));
+    send(&staff, IMPORT, &both).await.expect(200);
+    assert_eq!(found(&staff, "%2B4915112345671").await[0]["number"], "#3");
+    let erasure = json!({"contacts": [phone]});
+    let erase = Client::new(orders.http).post("/internal/v1/orders-imported/erasures", erasure);
+    erase.await.expect(204);
+    assert_eq!(found(&staff, "eve@example.org").await, json!([]));
 }
 
 #[tokio::test(flavor = "multi_thread")]

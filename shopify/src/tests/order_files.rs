@@ -44,8 +44,21 @@ fn a_bad_required_cell_skips_its_whole_order() {
     assert_eq!(errors(&report), [(7, "Lineitem price"), (8, "Created at")]);
     assert_eq!(report.remarks_total, 0);
     assert_eq!(report.dropped_columns, ["Paid at", "Subtotal", "Id"]);
-    let both = read_orders(ORDERS.replace("#1003,", "#1003,ines@example.org")).report;
-    assert_eq!(both.dropped_columns, ["Paid at", "Subtotal", "Id", "Phone"]);
+}
+
+#[test]
+fn an_order_with_an_email_address_keeps_its_phone_number() {
+    let file = ORDERS.replace("#1003,", "#1003,ines@example.org");
+    let stored = all(&file).remove(2);
+    let damaged = file
+        .replace("ines@", "mora@")
+        .replace("'+529981234567", "none");
+    let corrected = read_orders(damaged).items[2].correcting(&stored);
+    for (order, email) in [(stored, "ines@example.org"), (corrected, "mora@example.org")] {
+        let customer = order.customer.unwrap();
+        assert_eq!(customer.contact.as_deref(), Some(email));
+        assert_eq!(customer.phone_number.as_deref(), Some("+529981234567"));
+    }
 }
 
 #[test]
