@@ -13,7 +13,7 @@ use std::{
 };
 
 use storefront_types::Message;
-use tables::{Limits, StringRecord, Table, TableError, cell};
+use tables::{Limits, StringRecord, Table, TableError, cell, totals::has_totals};
 use texts::number::Separators;
 
 use crate::{
@@ -115,6 +115,8 @@ struct Runs<R> {
     /// The first row of the next run.
     ahead: Option<(String, Group)>,
     rows: usize,
+    /// Those of the rows that have only totals.
+    totals: usize,
     /// By position.
     is_filled: Vec<bool>,
 }
@@ -130,6 +132,7 @@ impl<R: Read + Seek> Runs<R> {
             partition,
             ahead: None,
             rows: 0,
+            totals: 0,
             is_filled: Vec::new(),
         })
     }
@@ -141,6 +144,12 @@ impl<R: Read + Seek> Runs<R> {
                 return Err(messages::too_many_export_rows(Grouped(MAX_ROWS)));
             }
             let row = Row::new(&self.layout, &whole);
+            let key = (self.key)(&row);
+            // Suma is also a first name, and her only other cell may be a phone number.
+            if !key.contains(char::is_numeric) && has_totals(&whole.cells) {
+                self.totals += 1;
+                continue;
+            }
             if row.check().is_ok() {
                 let columns = self.is_filled.len().max(whole.cells.len());
                 self.is_filled.resize(columns, false);
@@ -150,7 +159,6 @@ impl<R: Read + Seek> Runs<R> {
                     }
                 }
             }
-            let key = (self.key)(&row);
             if self.partition.has(&key) {
                 let rows = vec![row];
                 return Ok(Some((key, Group { rows, omitted: 0 })));
@@ -222,7 +230,7 @@ fn first_pass<R: Read + Seek>(
         }
     }
     let survey = Survey {
-        rows: runs.rows as u64,
+        rows: (runs.rows - runs.totals) as u64,
         dropped_columns: runs.layout.dropped(&runs.is_filled),
         separators: Separators::seen_in(amounts.iter().map(|(_, amount)| amount.as_str())),
     };

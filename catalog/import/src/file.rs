@@ -12,7 +12,7 @@ use catalog_api::messages;
 use catalog_products::rules::shorten;
 use serde::Serialize;
 use storefront_types::{Currency, Message};
-use tables::{StringRecord, Table, TableError};
+use tables::{StringRecord, Table, TableError, totals::has_totals};
 use tempfile::SpooledTempFile;
 use texts::{clean, number::Separators};
 use time::Date;
@@ -244,7 +244,7 @@ impl Products {
         let mut next = table.next_row()?;
         while let Some(row) = next {
             next = table.next_row()?;
-            if next.is_none() && frame::has_totals(&row.cells) {
+            if next.is_none() && has_totals(&row.cells) {
                 total_row = Some(row.number);
                 break;
             }

@@ -12,6 +12,7 @@ mod opendocument;
 mod package;
 mod rows;
 mod text;
+pub mod totals;
 mod workbook;
 
 use std::io::{self, Read, Seek, SeekFrom};

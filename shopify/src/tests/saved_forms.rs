@@ -154,11 +154,17 @@ fn orders_are_the_same_in_every_form() {
 }
 
 #[test]
-fn rows_of_units_and_of_totals_are_named() {
+fn a_row_of_units_is_named_and_one_of_totals_is_ignored() {
     let (header, rows) = ORDERS.split_once('\n').unwrap();
     let file = format!("{header}\n,,,,,,USD,USD,USD,USD\n{rows}Total,,,,,,,,,1360.50\n");
     let parsed = read_orders(file);
     assert_eq!(parsed.items.len(), 3);
     let failed = parsed.report.errors.iter().map(|error| error.row);
-    assert_eq!(Vec::from_iter(failed), [2, 8, 9, 10]);
+    assert_eq!(Vec::from_iter(failed), [2, 8, 9]);
+    assert_eq!(parsed.report.rows_done, parsed.report.rows);
+
+    let file = "First Name,Last Name,Email,Phone,Total Spent\nSuma,,,+4915112345671,5\nTotal,,,,5\n";
+    let parsed = read_customers(file.as_bytes());
+    assert_eq!(parsed.items.len(), 1);
+    assert_eq!(parsed.report.failed, 0);
 }
