@@ -10,6 +10,7 @@ use axum::{
 };
 use catalog_api::{MAX_REDIRECT_HOPS, Redirect, paths};
 use http::{HeaderMap, Method, StatusCode};
+use percent_encoding::percent_decode_str;
 use storefront_service::{Context, ProblemResponse};
 use storefront_types::{CallContext, Problem, ProblemType};
 
@@ -146,11 +147,19 @@ async fn look_up(
     Ok(serde_json::from_slice(&answer.body).ok())
 }
 
-/// Passes on a query, such as that of a campaign, unless the redirect is for that query.
+/// Passes on the parameters that the redirect does not name, such as those of a campaign.
 fn with_query(redirect: &Redirect, url: &str) -> String {
     let to = &redirect.to;
     let query = url.split_once('?').map_or("", |(_, query)| query);
-    if query.is_empty() || redirect.from.contains('?') {
+    let named = redirect.from.split_once('?').map_or("", |(_, query)| query);
+    let named = format!("&{named}&");
+    // The catalog stores an old URL decoded and in lower case.
+    let is_further = |parameter: &&str| {
+        let plain = percent_decode_str(parameter).decode_utf8_lossy();
+        !named.contains(&format!("&{}&", plain.to_lowercase()))
+    };
+    let query = Vec::from_iter(query.split('&').filter(is_further)).join("&");
+    if query.is_empty() {
         return to.clone();
     }
     let (page, fragment) = to.split_at(to.find('#').unwrap_or(to.len()));

@@ -21,9 +21,12 @@ async fn only_a_url_without_a_page_redirects_and_never_in_a_loop() {
         ("/pages/returns", "/policies/refund-policy"),
         ("/help", "/pages/returns"),
         ("/same", "/de/same"),
+        ("/item?id=1", "/products/lamp"),
     ]);
     for (url, expected) in [
         ("/blogs/news/light?utm=1", "/products/lamp?utm=1#reviews"),
+        ("/item?id=1", "/products/lamp"),
+        ("/item?id=1&utm_source=x", "/products/lamp?utm_source=x"),
         ("/products/old-lamp", "/products/lamp"),
         ("/de/products/old-lamp", "/de/products/lamp"),
         ("/pages/old?utm=1", "/products?category=home&utm=1"),

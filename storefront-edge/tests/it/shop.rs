@@ -152,12 +152,17 @@ async fn redirect(
     State(catalog): State<Catalog>,
     Query(query): Query<HashMap<String, String>>,
 ) -> Response {
-    let from = query["url"].split('?').next().unwrap();
+    let known = catalog.redirects.lock().unwrap();
+    let first = query["url"].split('&').next().unwrap();
+    let from = match known.contains_key(first) {
+        true => first,
+        false => first.split('?').next().unwrap(),
+    };
     let headers = [
         (header::CACHE_CONTROL, "public, s-maxage=3600"),
         (HeaderName::from_static("surrogate-key"), "listing"),
     ];
-    let to = catalog.redirects.lock().unwrap().get(from).copied();
+    let to = known.get(from).copied();
     match to {
         Some(to) => (
             headers,

@@ -7,6 +7,9 @@ use storefront_types::Message;
 /// Longest source and target. PostgreSQL indexes at most 2,700 bytes.
 pub const MAX_URL_BYTES: usize = 2_000;
 
+/// Each costs a lookup. A source with more matches only its exact query.
+const MAX_PARAMETERS: usize = 8;
+
 /// The host of a whole URL, and the rest.
 fn without_host(url: &str) -> Option<(&str, &str)> {
     let (scheme, rest) = url.split_once("://")?;
@@ -35,11 +38,20 @@ pub fn source(url: &str) -> Result<String, Message> {
     }
 }
 
-/// The sources that match a URL, the best one first.
+/// The sources that match a URL, the best one first. Ads and newsletters append parameters to a
+/// link, and may put those of a campaign anywhere.
 pub fn sources(url: &str) -> Vec<String> {
-    let path = url.split_once('?').map(|(path, _)| path);
-    let forms = [Some(url), path].into_iter().flatten();
-    forms.filter_map(|url| source(url).ok()).collect()
+    let mut sources = Vec::from_iter(source(url).ok());
+    let page = url.split('#').next().unwrap_or_default();
+    if let Some((path, query)) = page.split_once('?') {
+        let own = query.split('&').filter(|one| !one.starts_with("utm_"));
+        let own: Vec<&str> = own.take(MAX_PARAMETERS).collect();
+        for kept in (0..=own.len()).rev() {
+            sources.extend(source(&format!("{path}?{}", own[..kept].join("&"))).ok());
+        }
+    }
+    sources.dedup();
+    sources
 }
 
 /// Reads a target, which is always a path of this shop. A whole URL counts as its path only if the
@@ -78,6 +90,9 @@ mod tests {
             assert_eq!(source(url).unwrap(), "/café", "{url}");
         }
         assert_eq!(sources("/a/?ID=7"), ["/a?id=7", "/a"]);
+        for url in ["/a?id=1&utm_source=x", "/a?utm_id=x&id=1", "/a?id=1&gclid=x"] {
+            assert_eq!(sources(url), [url, "/a?id=1", "/a"]);
+        }
         let long = "/a".repeat(MAX_URL_BYTES);
         for url in [
             "",
