@@ -1,7 +1,7 @@
 //! What a message says about the contract, the payment and the pick-up of an order.
 
 use orders_api::{
-    NO_SHIPPING, Order, OrderDetail, OrderPart, OrderPayment, PickUpPlace, TIME_LIMIT,
+    NO_SHIPPING, Order, OrderDetail, OrderPart, OrderPayment, PICKED_UP, PickUpPlace, TIME_LIMIT,
 };
 use storefront_types::{Money, Sku};
 use texts::zone::Zone;
@@ -70,7 +70,11 @@ fn has_no_shipping(order: &Order) -> bool {
 }
 
 /// Digital goods are not handed over: they reach the shopper in the message about their delivery.
-pub(crate) fn is_handed_over(order: &Order) -> bool {
+pub(crate) fn is_handed_over(order: &Order, parcel: Option<u32>) -> bool {
+    let mut parcels = order.parcels.iter();
+    if parcels.any(|one| Some(one.number) == parcel && one.carrier == PICKED_UP) {
+        return true;
+    }
     let has_digital = order
         .parcels
         .iter()

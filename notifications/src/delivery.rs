@@ -260,7 +260,7 @@ impl Delivery {
             return Ok("no-order");
         };
         // Who picks up an order knows that it has arrived, and without shipping nothing arrives.
-        if kind == Some(Kind::Delivered) && is_handed_over(&detail.order) {
+        if kind == Some(Kind::Delivered) && is_handed_over(&detail.order, facts.parcel) {
             return Ok("picked-up");
         }
         // Colleagues choose the language of what they write.

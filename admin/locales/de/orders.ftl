@@ -4,6 +4,7 @@ done-delivered = Als zugestellt markiert
 done-paid = Zahlung erfasst
 done-told = Der Kunde wird benachrichtigt
 done-handed = Übergeben
+done-completed = Als erledigt markiert
 done-declined = Retoure abgelehnt
 done-noted = Notiz hinzugefügt
 
@@ -217,6 +218,7 @@ order-take-and-record-money = Kassieren Sie { $missing } und erfassen Sie die Za
 order-take-money-before-you = Kassieren Sie, bevor Sie die Bestellung übergeben.
 order-tell-customer = Als abholbereit melden
 order-handed-over = Übergeben
+order-complete-services = Als erledigt markieren
 order-units-of-in-this = Stückzahl von { $title } in diesem Paket
 order-of-rest = von { $rest }
 order-tracking-number = Sendungsnummer

@@ -4,6 +4,7 @@ done-delivered = Marked as delivered
 done-paid = Payment recorded
 done-told = The customer will be notified
 done-handed = Marked as picked up
+done-completed = Marked as completed
 done-declined = Return declined
 done-noted = Note added
 
@@ -217,6 +218,7 @@ order-take-and-record-money = Collect { $missing }, and mark the order as paid b
 order-take-money-before-you = Collect payment before you hand the order over.
 order-tell-customer = Mark as ready for pickup
 order-handed-over = Mark as picked up
+order-complete-services = Mark as completed
 order-units-of-in-this = Units of { $title } in this package
 order-of-rest = of { $rest }
 order-tracking-number = Tracking number

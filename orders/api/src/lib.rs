@@ -101,7 +101,7 @@ pub use payment_link::{
 pub use payment_method::{
     AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentOffer, WayToPay,
 };
-pub use pick_up::{PickUp, PickUpPlace};
+pub use pick_up::{PICKED_UP, PickUp, PickUpPlace};
 pub use prepared_cart::{
     BoughtCart, BoughtLine, CartFate, Draft, Estimate, EstimateRequest, FillRequest, Filled,
     LeftOut, MAX_CART_CODES, Saving,

@@ -6,6 +6,9 @@ use utoipa::ToSchema;
 
 use crate::Address;
 
+/// Stands for the carrier of goods that nobody carried.
+pub const PICKED_UP: &str = "Pick-up";
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct PickUpPlace {

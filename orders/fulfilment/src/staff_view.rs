@@ -8,7 +8,7 @@ use orders_records::OrderAggregate;
 use serde::Serialize;
 use serde_json::{Value, json};
 use storefront_service::with_etag;
-use storefront_types::{Money, OwnFields, Page};
+use storefront_types::{Money, OwnFields, Page, Sku};
 use time::OffsetDateTime;
 use utoipa::{
     PartialSchema, ToSchema,
@@ -50,6 +50,13 @@ struct OrderRates {
     /// The number of the exemption certificate with which the buyer pays no tax.
     #[serde(skip_serializing_if = "Option::is_none")]
     tax_certificate: Option<String>,
+}
+
+#[derive(Serialize, ToSchema)]
+struct Services {
+    /// Open lines that need no shipping, in an order with parcels. `hand-over` completes them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    services_to_hand_over: Vec<Sku>,
 }
 
 /// One row of `GET /admin/v1/orders`.
@@ -109,6 +116,11 @@ pub(crate) fn document(order: &OrderAggregate, detail: &OrderDetail) -> Value {
     // They belong to the shop, as its notes and tags do.
     if calling_seller().is_none() {
         extend(&mut document, &order.own_fields);
+        let open = order.state.services_to_hand_over().into_iter();
+        let services = Services {
+            services_to_hand_over: open.map(|units| units.sku).collect(),
+        };
+        extend(&mut document, services);
     }
     document
 }
@@ -179,6 +191,7 @@ pub(crate) fn describe(api: &mut OpenApi) {
         ("OrderDetail", LastWrite::schema()),
         ("OrderDetail", OrderRates::schema()),
         ("OrderDetail", OwnFields::schema()),
+        ("OrderDetail", Services::schema()),
         ("OrderDetail", LinkedOrders::schema()),
         ("OrderDetail", IssuedCredit::schema()),
     ] {

@@ -212,7 +212,7 @@ impl OrderState {
         }
     }
 
-    /// Marks the goods that need no shipping. Only new refunds depend on them.
+    /// Marks the goods that need no shipping. Only new changes depend on them.
     pub(crate) fn with_services(mut self, services: &BTreeSet<Sku>) -> Self {
         for line in &mut self.lines {
             line.needs_shipping &= !services.contains(&line.sku);
@@ -277,7 +277,7 @@ impl OrderState {
                 self.may_pack() && self.allocated.is_some() && !self.is_picked_up,
             ),
             ("ready", self.may_be_picked_up() && self.ready_at.is_none()),
-            ("hand-over", self.ends_with_hand_over() && self.may_pack()),
+            ("hand-over", self.may_pack() && self.has_units_to_hand_over()),
             ("pay-back", self.balance() < 0),
             (
                 "deliver",

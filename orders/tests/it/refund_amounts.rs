@@ -63,6 +63,12 @@ async fn shipping_goes_back_when_only_a_service_remains() {
     shopper.fill(&[("COURSE", 1), ("LAMP", 1)]).await;
     let order = buy(&shopper, &super::quotes::quote(&shopper, "DE").await).await;
     let id = order["id"].as_str().unwrap();
+    let open = staff.read(&format!("orders/{id}")).await;
+    assert_eq!(open["services_to_hand_over"], json!(["COURSE"]));
+    for _ in 0..2 {
+        let done = act(&staff, id, "hand-over", json!({})).await.expect(200);
+        assert_eq!(done.json()["order"]["status"], "partly_shipped");
+    }
     pay_and_ship(&staff, id).await;
     let lamp = json!({"lines": lamps(1), "goods": "restock"});
     let rows = &refund(&staff, id, "refund", lamp).await["rows"];

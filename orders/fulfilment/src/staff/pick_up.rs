@@ -47,7 +47,8 @@ pub(crate) async fn make_ready(
         .await
 }
 
-/// Records that the shopper has picked up the order. Safe to repeat.
+/// Records that the shopper has picked up the order. In an order with parcels, it completes only
+/// `services_to_hand_over`. Safe to repeat.
 #[utoipa::path(post, path = admin::HAND_OVER, extensions(("x-permission" = json!("ship"))), request_body = PlainCommand, params(("id" = OrderId, Path), IfMatch),
     responses((status = 200, body = OrderDetail), (status = 409, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn hand_over(

@@ -1,13 +1,11 @@
 //! Orders that their shoppers pick up, or that need no shipping. Pure.
 
+use orders_api::PICKED_UP;
 use orders_outbox::Units;
 use time::OffsetDateTime;
 
-use super::{OrderState, Parcel};
+use super::{LineState, OrderState, Parcel};
 use crate::command::{Change, Refused};
-
-/// Stands for the carrier of goods that nobody carried.
-const PICKED_UP: &str = "Pick-up";
 
 impl OrderState {
     /// The goods can wait for the shopper.
@@ -15,8 +13,29 @@ impl OrderState {
         self.is_picked_up && self.may_pack()
     }
 
-    pub(super) fn ends_with_hand_over(&self) -> bool {
+    fn ends_with_hand_over(&self) -> bool {
         self.is_picked_up || self.has_no_shipping
+    }
+
+    /// The open units of the shop's own services, in an order whose other goods are shipped.
+    pub fn services_to_hand_over(&self) -> Vec<Units> {
+        let is_due = |line: &&LineState| {
+            let is_service = !line.needs_shipping && !line.supply.is_digital();
+            let is_own = self.sub_orders.is_empty() || line.sku.seller().is_none();
+            is_service && is_own && line.left() > 0 && !self.ends_with_hand_over()
+        };
+        let units = |line: &LineState| Units {
+            sku: line.sku.clone(),
+            quantity: line.left(),
+        };
+        self.lines.iter().filter(is_due).map(units).collect()
+    }
+
+    pub(super) fn has_units_to_hand_over(&self) -> bool {
+        match self.ends_with_hand_over() {
+            true => self.has_units_to_pack(),
+            false => !self.services_to_hand_over().is_empty(),
+        }
     }
 
     pub(super) fn make_ready(&self) -> Result<Option<Change>, Refused> {
@@ -32,13 +51,14 @@ impl OrderState {
             .parcels
             .iter()
             .any(|parcel| parcel.carrier == PICKED_UP);
-        if self.ends_with_hand_over() && is_begun && !self.has_units_to_pack() {
+        if is_begun && !self.has_units_to_hand_over() {
             return Ok(None);
         }
         self.check("hand-over")?;
         Ok(Some(Change::HandedOver {
             parcel: self.next_parcel(),
-            lines: self.to_pack(&[])?,
+            // Without such services, these are all units.
+            lines: self.to_pack(&self.services_to_hand_over())?,
         }))
     }
 
