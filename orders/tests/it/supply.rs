@@ -226,6 +226,27 @@ async fn a_count_does_not_double_the_units_of_a_served_and_cancelled_backorder()
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_units_of_a_served_backorder_go_back_to_the_shelf_that_gave_them() {
+    let shop = Shop::open().await;
+    for (sku, way) in [("A", "cancel"), ("B", "return")] {
+        shop.stock_two(sku, "made-to-order").await;
+        let waiting = shop.backorder_and_free(sku, "cancel").await;
+        shop.count(sku, "eu-1", 0).await;
+        shop.orders.settle().await;
+        let mut body = json!({});
+        if way == "return" {
+            shop.ship(&waiting).await;
+            body = json!({"lines": [{"sku": sku, "quantity": 2, "restock": true}]});
+        }
+        shop.post(&format!("{waiting}/{way}"), body).await;
+        shop.orders.settle().await;
+        let count = json!({"sku": sku, "location": "us-1", "shelf": 2});
+        shop.post("stock/count", count).await;
+        assert_eq!(shop.running.on_hand(sku).await, [("us-1".to_owned(), 2)]);
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_count_of_more_or_fewer_than_the_freed_units_is_all_that_the_shelves_have() {
     let shop = Shop::open().await;
     for (sku, units) in [("A", 1), ("B", 5)] {

@@ -335,7 +335,7 @@ impl Effects {
         is_plain_return: bool,
     ) -> Result<bool, NotDone> {
         let has_shelf = !is_plain_return
-            || void_restocks::find_shelf(&self.inventory, sku, plan)
+            || void_restocks::find_shelf(&self.states.sql, &self.inventory, sku, plan)
                 .await
                 .map_err(later)?;
         let is_former = effect.has_kind

@@ -53,7 +53,11 @@ pub(super) async fn is_of_former_kind(
 
 /// Sends returned units to a real location, because at the placeholder they would add to its next
 /// count. Returns `false` for untracked goods that have none.
+///
+/// The shelf that last served backorders comes first: the goods left from there, and its count would
+/// find them a second time.
 pub(super) async fn find_shelf(
+    sql: &Connections,
     inventory: &InventoryClient,
     sku: &Sku,
     plan: &mut Plan,
@@ -70,7 +74,9 @@ pub(super) async fn find_shelf(
         Some(&at.location) != virtual_location().as_ref()
             && (at.on_hand > 0 || at.location.as_str() != PLACEHOLDER)
     };
-    let Some(shelf) = stock.locations.iter().find(is_shelf) else {
+    let giver = last_giver(sql, sku).await?;
+    let shelves = stock.locations.iter().filter(is_shelf);
+    let Some(shelf) = shelves.min_by_key(|at| Some(at.location.as_str()) != giver.as_deref()) else {
         return Ok(stock
             .in_advance
             .is_none_or(|limit| limit.units < MAX_IN_ADVANCE));
@@ -81,6 +87,17 @@ pub(super) async fn find_shelf(
         }
     }
     Ok(true)
+}
+
+/// The location whose units have last moved to the placeholder.
+async fn last_giver(sql: &Connections, sku: &Sku) -> Result<Option<String>, DatabaseError> {
+    let find = sqlx::query_scalar::<_, String>(
+        "select movement #>> '{changes,0,location}' from stock_movement
+         where sku = $1 and movement ->> 'kind' = 'moved' and movement #>> '{changes,1,location}' = $2
+         order by version desc limit 1",
+    );
+    let find = find.bind(sku.as_str()).bind(PLACEHOLDER);
+    within(find.fetch_optional(sql)).await
 }
 
 /// Gives the effect a plan without units, unless it has a plan. The mark tells the audit why.
