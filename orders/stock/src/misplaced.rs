@@ -48,9 +48,20 @@ pub(crate) struct Recount<'a> {
     pub(crate) shelf: &'a Shelf,
 }
 
+/// The id of each correction for a count of `location` ends with these bytes.
+fn recall_mark(location: &LocationId) -> [u8; 4] {
+    let hash = Sha256::digest(format!("recall for {location}"));
+    std::array::from_fn(|nth| hash[nth])
+}
+
 /// The units that the inventory has moved from `location` without their orders, by their new location.
 /// A count of either location ends that.
-fn moved_away(history: &[(Movement, bool)], location: &LocationId) -> BTreeMap<LocationId, u64> {
+///
+/// The second result has those that a count has taken back before it failed. They are at no location.
+fn moved_away(
+    history: &[(Movement, bool)],
+    location: &LocationId,
+) -> (BTreeMap<LocationId, u64>, u64) {
     let mut followed = HashSet::new();
     for (movement, is_by_staff) in history {
         // The inventory's own moves belong to the same log entry.
@@ -60,12 +71,19 @@ fn moved_away(history: &[(Movement, bool)], location: &LocationId) -> BTreeMap<L
     }
     let mut counted = Vec::new();
     let mut moved = BTreeMap::new();
+    let mut taken = Vec::new();
+    let mark = recall_mark(location);
     for (movement, _) in history {
         // `inventoryctl` also moves goods, but with other ids.
         let is_misplaced = movement.id.get_version_num() == 8 && !followed.contains(&movement.at);
         match (movement.kind, movement.changes.as_slice()) {
             (MovementKind::Counted, [at]) if at.location == *location => break,
             (MovementKind::Counted, [at]) => counted.push(&at.location),
+            (MovementKind::Adjusted, [at])
+                if movement.id.as_bytes().ends_with(&mark) && !counted.contains(&&at.location) =>
+            {
+                taken.push((&at.location, at.on_hand.unsigned_abs() + movement.short));
+            }
             (MovementKind::Moved, [from, to])
                 if is_misplaced
                     && from.location == *location
@@ -76,19 +94,26 @@ fn moved_away(history: &[(Movement, bool)], location: &LocationId) -> BTreeMap<L
             _ => {}
         }
     }
-    moved
+    for (from, units) in &taken {
+        if let Some(left) = moved.get_mut(*from) {
+            *left = left.saturating_sub(*units);
+        }
+    }
+    (moved, taken.iter().map(|(_, units)| units).sum())
 }
 
 impl Recount<'_> {
     /// How many of the `moved` units each location gives back, if they have not left. No goods are at the
-    /// placeholder. Staff may have carried them to a real location, so that gives only what the count finds.
+    /// placeholder. Staff may have carried them to a real location, so that gives only what the count finds
+    /// beyond the units that are `taken` already.
     fn misplaced(
         &self,
         location: &LocationId,
+        taken: u64,
         moved: impl Fn(&LocationId) -> u64,
     ) -> Vec<(LocationId, u64)> {
         let present = |at: &LocationId| self.shelf.units(at).max(0).cast_unsigned();
-        let mut found = self.units.saturating_sub(present(location));
+        let mut found = self.units.saturating_sub(present(location) + taken);
         let levels = self.shelf.stock.locations.iter();
         let others = levels.filter(|at| at.location != *location && !is_virtual(at));
         let mut others: Vec<&LocationId> = others.map(|at| &at.location).collect();
@@ -118,7 +143,7 @@ impl App {
     ) -> anyhow::Result<HashMap<Sku, u64>> {
         let mut recalled = HashMap::new();
         // Most counts need no history.
-        recounts.retain(|one| !one.misplaced(location, |_| u64::MAX).is_empty());
+        recounts.retain(|one| !one.misplaced(location, 0, |_| u64::MAX).is_empty());
         if recounts.is_empty() {
             return Ok(recalled);
         }
@@ -131,9 +156,9 @@ impl App {
             if history.iter().any(|(one, _)| one.id == recount.id.uuid()) {
                 continue;
             }
-            let moved = moved_away(&history, location);
+            let (moved, taken) = moved_away(&history, location);
             let misplaced =
-                recount.misplaced(location, |at| moved.get(at).copied().unwrap_or_default());
+                recount.misplaced(location, taken, |at| moved.get(at).copied().unwrap_or_default());
             let present = recount.shelf.units(location).max(0).cast_unsigned();
             for (from, units) in misplaced {
                 let sold = self.recall(recount, (&from, location), units).await?;
@@ -170,7 +195,7 @@ impl App {
         let unsold = shelf.units(from) - shelf.committed(from).cast_signed();
         let unsold = unsold.clamp(0, units.cast_signed());
         if unsold > 0 {
-            self.take_unsold(recount, from, unsold).await?;
+            self.take_unsold(recount, (from, to), unsold).await?;
         }
         let sold = units - unsold.cast_unsigned();
         if sold > 0 {
@@ -193,11 +218,13 @@ impl App {
     async fn take_unsold(
         &self,
         recount: &Recount<'_>,
-        from: &LocationId,
+        (from, to): (&LocationId, &LocationId),
         units: i64,
     ) -> anyhow::Result<()> {
         let hash = Sha256::digest(format!("recall {} {from}", recount.id.uuid()));
-        let id = Uuid::new_v8(std::array::from_fn(|nth| hash[nth]));
+        let mut id: [u8; 16] = std::array::from_fn(|nth| hash[nth]);
+        id[12..].copy_from_slice(&recall_mark(to));
+        let id = Uuid::new_v8(id);
         // A restored inventory repeats only the corrections that have an author.
         let record = within(async {
             let mut sql = self.sql.acquire().await?;
@@ -216,6 +243,47 @@ impl App {
             // An earlier attempt of this count has taken the units.
             Some(OutcomeCode::Ok | OutcomeCode::ConflictingDuplicate) => Ok(()),
             outcome => anyhow::bail!("the inventory refused correction {id}: {outcome:?}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use inventory_api::LevelChange;
+    use time::{Duration, OffsetDateTime};
+
+    use super::*;
+
+    fn movement(kind: MovementKind, id: [u8; 16], changes: &[(&LocationId, i64)]) -> Movement {
+        let change = |(location, on_hand): &(&LocationId, i64)| LevelChange {
+            location: (*location).clone(),
+            on_hand: *on_hand,
+            reserved: 0,
+        };
+        Movement {
+            version: 1,
+            at: OffsetDateTime::UNIX_EPOCH,
+            kind,
+            id: Uuid::new_v8(id),
+            changes: changes.iter().map(change).collect(),
+            short: 0,
+            in_advance: None,
+        }
+    }
+
+    #[test]
+    fn a_count_after_a_failed_one_takes_no_unit_twice() {
+        let shelf: LocationId = "us-1".parse().unwrap();
+        let other: LocationId = "eu-1".parse().unwrap();
+        let served = movement(MovementKind::Moved, [1; 16], &[(&shelf, -3), (&other, 3)]);
+        for (counted, left, taken) in [(&shelf, 1, 2), (&other, 3, 0)] {
+            let mut id = [2; 16];
+            id[12..].copy_from_slice(&recall_mark(counted));
+            let mut recall = movement(MovementKind::Adjusted, id, &[(&other, -2)]);
+            recall.at += Duration::SECOND;
+            let found = moved_away(&[(recall, true), (served.clone(), false)], &shelf);
+            assert_eq!(found.0[&other], left);
+            assert_eq!(found.1, taken);
         }
     }
 }
