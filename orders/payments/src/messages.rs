@@ -131,7 +131,8 @@ pub enum Captured {
 pub struct Outflow {
     /// Authorised, but left out of the capture.
     pub uncaptured: i64,
-    /// Without failed ones. Each has the [`Refund::id`] that the shop gave it, if any.
+    /// Without failed ones, and with chargebacks. Each has the [`Refund::id`] that the shop gave it,
+    /// if any.
     pub refunds: Vec<(Option<Uuid>, i64)>,
 }
 
@@ -212,6 +213,10 @@ pub enum Subject {
     },
     /// A refund that the shop did not ask for has failed.
     OtherRefundFailed {
+        payment: String,
+    },
+    /// The shopper's bank has decided a dispute. Its event names no order.
+    DisputeClosed {
         payment: String,
     },
     /// The account of a seller, by the provider's id.

@@ -66,6 +66,11 @@ pub trait Provider: Send + Sync {
 
     async fn outflow(&self, reference: &str) -> Called<Outflow>;
 
+    /// Returns the order of a payment that [`crate::Subject::DisputeClosed`] names, if it is this shop's.
+    async fn order_of(&self, _reference: &str) -> Called<Option<OrderId>> {
+        Ok(None)
+    }
+
     /// Releases the money, or closes the page where the shopper could still pay.
     async fn void(&self, order: OrderId, reference: Option<&str>) -> Called<Voided>;
 
@@ -307,6 +312,14 @@ impl Payments {
         };
         let reference = self.reference(order, reference).await?;
         bounded(after_sale(provider.capture_part(&reference, amount))).await
+    }
+
+    /// See [`Provider::order_of`].
+    pub async fn order_of(&self, reference: &str) -> Called<Option<OrderId>> {
+        let Some(provider) = self.provider()? else {
+            return Ok(None);
+        };
+        bounded(after_sale(provider.order_of(reference))).await
     }
 
     pub async fn outflow(&self, order: OrderId, reference: Option<&str>) -> Called<Outflow> {

@@ -58,6 +58,7 @@ const VERSION: &str = "2026-12-16.endive";
 const INTENTS: &str = "/v1/payment_intents";
 const SESSIONS: &str = "/v1/checkout/sessions";
 const REFUNDS: &str = "/v1/refunds";
+const DISPUTES: &str = "/v1/disputes";
 
 /// Returns a text that marks the payments of this shop, because several shops can share an account.
 /// `None` while the shop does not know it yet.
@@ -149,10 +150,17 @@ impl Stripe {
 
     /// `None`: Stripe has no such payment.
     async fn intent(&self, reference: &str) -> Called<Option<Intent>> {
-        let answer = self
-            .http
-            .send(self.request(Method::GET, &path(INTENTS, reference, "")), "")
-            .await?;
+        self.intent_at(&path(INTENTS, reference, "")).await
+    }
+
+    /// The same with its charge, which tells of disputes without another request.
+    async fn intent_with_charge(&self, reference: &str) -> Called<Option<Intent>> {
+        let path = path(INTENTS, reference, "?expand%5B%5D=latest_charge");
+        self.intent_at(&path).await
+    }
+
+    async fn intent_at(&self, path: &str) -> Called<Option<Intent>> {
+        let answer = self.http.send(self.request(Method::GET, path), "").await?;
         if answer.status() == StatusCode::NOT_FOUND {
             Ok(None)
         } else {
@@ -221,6 +229,12 @@ impl Provider for Stripe {
 
     async fn outflow(&self, reference: &str) -> Called<Outflow> {
         self.read_outflow(reference).await
+    }
+
+    async fn order_of(&self, reference: &str) -> Called<Option<OrderId>> {
+        let intent = self.intent(reference).await?;
+        let own = intent.filter(|intent| self.is_own(intent.shop()));
+        Ok(own.and_then(|intent| intent.order()))
     }
 
     async fn void(&self, order: OrderId, reference: Option<&str>) -> Called<Voided> {

@@ -277,7 +277,10 @@ impl OrderState {
                 self.may_pack() && self.allocated.is_some() && !self.is_picked_up,
             ),
             ("ready", self.may_be_picked_up() && self.ready_at.is_none()),
-            ("hand-over", self.may_pack() && self.has_units_to_hand_over()),
+            (
+                "hand-over",
+                self.may_pack() && self.has_units_to_hand_over(),
+            ),
             ("pay-back", self.balance() < 0),
             (
                 "deliver",

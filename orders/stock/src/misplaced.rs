@@ -157,8 +157,9 @@ impl App {
                 continue;
             }
             let (moved, taken) = moved_away(&history, location);
-            let misplaced =
-                recount.misplaced(location, taken, |at| moved.get(at).copied().unwrap_or_default());
+            let misplaced = recount.misplaced(location, taken, |at| {
+                moved.get(at).copied().unwrap_or_default()
+            });
             let present = recount.shelf.units(location).max(0).cast_unsigned();
             for (from, units) in misplaced {
                 let sold = self.recall(recount, (&from, location), units).await?;

@@ -423,3 +423,38 @@ async fn a_credit_note_that_differs_from_its_refund_gets_no_number() {
         1
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_lost_dispute_blocks_a_sold_card_and_counts_as_its_refund() {
+    let (mut shop, orders) = Shop::open(10, LONG_MS).await;
+    shop.provider.tell(&orders).await;
+    let staff = as_owner(&orders);
+    shop.running.sell("CARD", "gift_card", 5_000, None).await;
+    let buyer = new_guest(&orders);
+    buyer.fill(&[("CARD", 1)]).await;
+    let bought = pay(&buyer, &key(), "pm_card_createDispute").await.unwrap();
+    let id = order_of(&bought);
+    let digital = eventually("the code", async || {
+        let order = buyer.get(&format!("/v1/orders/{id}")).await.json();
+        order["digital"].get(0).cloned()
+    })
+    .await;
+    let card = sold_card(&shop.running, &digital).await;
+    let payment = shop.provider.payments(id).await[0]["id"].clone();
+    let payment = payment.as_str().unwrap();
+    let disputes = shop
+        .provider
+        .list("disputes", "payment_intent", payment)
+        .await;
+    let close = format!("disputes/{}/close", disputes[0]["id"].as_str().unwrap());
+    shop.provider.submit(&close, "").await;
+    until_spendable(&shop.running, &orders, &card, 0).await;
+    let order = staff.read(&format!("orders/{id}")).await;
+    assert_eq!(order["balance"]["owed"], dollars(5_000), "{order}");
+
+    let whole = json!({"lines": [{"sku": "CARD", "quantity": 1}]});
+    act(&staff, id, "refund", whole).new_key().await.expect(200);
+    let order = at_rest(&staff, id).await;
+    assert_eq!(order["balance"]["owed"], dollars(0), "{order}");
+    assert_eq!(order["order"]["refunds"][0]["state"], "done", "{order}");
+}

@@ -54,7 +54,10 @@ fn an_order_with_an_email_address_keeps_its_phone_number() {
         .replace("ines@", "mora@")
         .replace("'+529981234567", "none");
     let corrected = read_orders(damaged).items[2].correcting(&stored);
-    for (order, email) in [(stored, "ines@example.org"), (corrected, "mora@example.org")] {
+    for (order, email) in [
+        (stored, "ines@example.org"),
+        (corrected, "mora@example.org"),
+    ] {
         let customer = order.customer.unwrap();
         assert_eq!(customer.contact.as_deref(), Some(email));
         assert_eq!(customer.phone_number.as_deref(), Some("+529981234567"));

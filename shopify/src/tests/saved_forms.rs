@@ -163,7 +163,8 @@ fn a_row_of_units_is_named_and_one_of_totals_is_ignored() {
     assert_eq!(Vec::from_iter(failed), [2, 8, 9]);
     assert_eq!(parsed.report.rows_done, parsed.report.rows);
 
-    let file = "First Name,Last Name,Email,Phone,Total Spent\nSuma,,,+4915112345671,5\nTotal,,,,5\n";
+    let file =
+        "First Name,Last Name,Email,Phone,Total Spent\nSuma,,,+4915112345671,5\nTotal,,,,5\n";
     let parsed = read_customers(file.as_bytes());
     assert_eq!(parsed.items.len(), 1);
     assert_eq!(parsed.report.failed, 0);

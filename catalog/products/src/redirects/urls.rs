@@ -90,7 +90,11 @@ mod tests {
             assert_eq!(source(url).unwrap(), "/café", "{url}");
         }
         assert_eq!(sources("/a/?ID=7"), ["/a?id=7", "/a"]);
-        for url in ["/a?id=1&utm_source=x", "/a?utm_id=x&id=1", "/a?id=1&gclid=x"] {
+        for url in [
+            "/a?id=1&utm_source=x",
+            "/a?utm_id=x&id=1",
+            "/a?id=1&gclid=x",
+        ] {
             assert_eq!(sources(url), [url, "/a?id=1", "/a"]);
         }
         let long = "/a".repeat(MAX_URL_BYTES);

@@ -246,6 +246,8 @@ impl Comparison<'_> {
             return Ok(());
         };
         let refunded = self.statement.refunded(&payment).await?;
+        // A chargeback settles the refund that staff record for it.
+        let refunded = refunded + self.statement.charged_back(&payment, refunded).await?;
         if self.stored(&ids).await? == before {
             let found = before
                 .iter()

@@ -18,7 +18,7 @@ use super::{
     amounts, buyer,
     cards::{self, Outcome, Refunding},
     limit::{self, Limit},
-    objects::{charged, complete, new_intent, new_refund, with_status},
+    objects::{charged, complete, new_dispute, new_intent, new_refund, with_status},
     store::{Among, Form, REPLAYED, Reply, Shared, Store, new_id, now},
 };
 
@@ -39,6 +39,8 @@ pub(super) fn routes(limit: Limit, others: Router<Shared>) -> Router<Shared> {
         .route("/v1/payment_intents/{id}/cancel", post(cancel))
         .route("/v1/refunds", post(create_refund).get(refunds))
         .route("/v1/refunds/{id}", get(retrieve))
+        .route("/v1/disputes", get(disputes))
+        .route("/v1/disputes/{id}/close", post(close_dispute))
         .route("/v1/checkout/sessions", post(create_session).get(sessions))
         .route("/v1/checkout/sessions/{id}", get(retrieve))
         .route("/v1/checkout/sessions/{id}/expire", post(expire))
@@ -199,7 +201,8 @@ async fn create_intent(
     }
 }
 
-/// Returns an object. `expand[]=payment_intent` shows the payment of a session instead of its id.
+/// Returns an object. `expand[]=payment_intent` shows the payment of a session instead of its id,
+/// and `expand[]=latest_charge` the charge of a captured payment.
 pub(super) async fn retrieve(
     State(store): State<Shared>,
     Path(id): Path<String>,
@@ -209,10 +212,15 @@ pub(super) async fn retrieve(
     let Some(mut object) = store.get(&id) else {
         return Reply::missing("id").into_response();
     };
-    let is_expanded = |(name, value): (&String, &String)| {
-        name.starts_with("expand[") && value == "payment_intent"
+    let is_expanded = |member: &str| {
+        let mut parameters = query.iter();
+        parameters.any(|(name, value)| name.starts_with("expand[") && value == member)
     };
-    if query.iter().any(is_expanded)
+    if is_expanded("latest_charge") && has_status(&object, &["succeeded"]) {
+        let charge = store.charge_of(&object, None);
+        object["latest_charge"] = charge;
+    }
+    if is_expanded("payment_intent")
         && let Some(intent) = object["payment_intent"]
             .as_str()
             .and_then(|id| store.get(id))
@@ -246,7 +254,12 @@ fn change(store: &mut Store, intent: Value, from: &[&str], to: &str) -> Response
             "payment_intent": intent});
         return store.respond(Reply::refused(StatusCode::BAD_REQUEST, error));
     }
-    store.respond(Reply::changed(with_status(intent, to)))
+    let mut reply = Reply::changed(with_status(intent, to));
+    if to == "succeeded" && was_paid_with(&reply.body, Outcome::Disputed) {
+        let dispute = new_dispute(&new_id("du"), now(), &reply.body);
+        reply.changed.push(dispute);
+    }
+    store.respond(reply)
 }
 
 async fn capture(State(store): State<Shared>, Path(id): Path<String>, body: String) -> Response {
@@ -358,6 +371,10 @@ async fn create_refund(
 fn refund(store: &Store, form: &Form) -> Result<Reply, Reply> {
     let intent = form.get("payment_intent").and_then(|id| store.get(id));
     let intent = intent.ok_or_else(|| Reply::missing("payment_intent"))?;
+    if store.is_disputed(&intent) {
+        let message = "This payment is disputed, so it cannot be refunded.";
+        return Err(Reply::rejected(Some("charge_disputed"), message));
+    }
     let is_given = |refund: &&Value| !has_status(refund, &["failed", "canceled"]);
     let refunded: i64 = store
         .refunds_of(&intent)
@@ -404,6 +421,26 @@ async fn refunds(State(store): State<Shared>, Query(query): Query<Form>) -> Resp
     let intent = query.get("payment_intent");
     let among = intent.map_or(Among::All, |intent| Among::ChildrenOf(intent));
     Json(store.lock().await.page("re_", among, &query, |_| true)).into_response()
+}
+
+async fn disputes(State(store): State<Shared>, Query(query): Query<Form>) -> Response {
+    let intent = query.get("payment_intent");
+    let among = intent.map_or(Among::All, |intent| Among::ChildrenOf(intent));
+    Json(store.lock().await.page("du_", among, &query, |_| true)).into_response()
+}
+
+/// The merchant accepts the dispute, and so loses it.
+async fn close_dispute(State(store): State<Shared>, Path(id): Path<String>) -> Response {
+    let mut store = store.lock().await;
+    let reply = match store.get(&id) {
+        Some(mut dispute) if dispute["status"] == "needs_response" => {
+            dispute["status"] = json!("lost");
+            Reply::changed(dispute)
+        }
+        Some(_) => Reply::invalid("dispute"),
+        None => Reply::missing("dispute"),
+    };
+    store.respond(reply)
 }
 
 async fn create_session(

@@ -26,6 +26,8 @@ pub(super) enum Outcome {
     CaptureLost,
     /// Each attempt to cancel the payment fails.
     CancelFails,
+    /// The shopper disputes the payment after its capture.
+    Disputed,
 }
 
 /// What becomes of a refund.
@@ -82,7 +84,7 @@ const fn redirected(id: &'static str, kind: &'static str, label: &'static str) -
 /// Its money is available for transfers at once.
 pub(super) const BYPASS_PENDING: &str = "pm_card_bypassPending";
 
-pub(super) const CARDS: [Card; 19] = [
+pub(super) const CARDS: [Card; 20] = [
     card(
         "pm_card_visa",
         Outcome::Approved,
@@ -111,6 +113,7 @@ pub(super) const CARDS: [Card; 19] = [
     redirected("pm_paypal", "paypal", "PayPal"),
     redirected("pm_klarna", "klarna", "Klarna"),
     card(BYPASS_PENDING, Outcome::Approved, ""),
+    card("pm_card_createDispute", Outcome::Disputed, ""),
     card("pm_card_pending", Outcome::Pending, ""),
     card("pm_card_fails", Outcome::Fails, ""),
     card("pm_card_silent", Outcome::Silent, ""),

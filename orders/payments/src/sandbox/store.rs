@@ -22,7 +22,7 @@ use tokio::sync::Mutex;
 use uuid::Uuid;
 
 use super::{
-    objects::{closed, complete, settled, with_status},
+    objects::{charge_id, closed, complete, settled, with_status},
     platform::Platform,
     webhooks::Webhooks,
 };
@@ -126,7 +126,7 @@ pub(super) enum Among<'a> {
     All,
     /// Those that change as time passes.
     Waiting,
-    /// The payments of an order, or the refunds and the page of a payment.
+    /// The payments of an order, or the refunds, the dispute and the page of a payment.
     ChildrenOf(&'a str),
 }
 
@@ -234,14 +234,24 @@ impl Store {
             return None;
         }
         let intent = self.get(refund["payment_intent"].as_str()?)?;
+        Some(self.charge_of(&intent, Some(refund)))
+    }
+
+    /// The charge of a captured payment. `unsaved` is a refund that counts already.
+    pub(super) fn charge_of(&self, intent: &Value, unsaved: Option<&Value>) -> Value {
         let is_given = |other: &&Value| other["status"] != "failed";
-        let refunds = self.refunds_of(&intent).filter(is_given).chain([refund]);
+        let refunds = self.refunds_of(intent).filter(is_given).chain(unsaved);
         let refunded: i64 = refunds.filter_map(|refund| refund["amount"].as_i64()).sum();
-        let id = intent["id"].as_str()?.replacen("pi_", "ch_", 1);
-        Some(
-            json!({"id": id, "object": "charge", "amount": intent["amount"], "amount_refunded": refunded, "currency": intent["currency"],
-            "metadata": intent["metadata"], "payment_intent": intent["id"], "status": "succeeded"}),
-        )
+        let is_disputed = self.is_disputed(intent);
+        json!({"id": charge_id(intent), "object": "charge", "amount": intent["amount"], "amount_refunded": refunded, "currency": intent["currency"],
+            "disputed": is_disputed, "metadata": intent["metadata"], "payment_intent": intent["id"], "status": "succeeded"})
+    }
+
+    pub(super) fn is_disputed(&self, intent: &Value) -> bool {
+        let id = intent["id"].as_str().unwrap_or_default();
+        self.list("du_", Among::ChildrenOf(id), None)
+            .next()
+            .is_some()
     }
 
     /// Saves what a request changed, then answers it.
@@ -394,6 +404,7 @@ impl Store {
         let url = match kind {
             "pi_" => "/v1/payment_intents",
             "cs_" => "/v1/checkout/sessions",
+            "du_" => "/v1/disputes",
             "tr_" => "/v1/transfers",
             _ => "/v1/refunds",
         };

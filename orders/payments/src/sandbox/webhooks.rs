@@ -77,6 +77,8 @@ impl Webhooks {
             (Some("transfer"), _) if object["amount_reversed"] == 0 => "transfer.created",
             (Some("transfer"), _) => "transfer.reversed",
             (Some("charge"), _) => "charge.refunded",
+            (Some("dispute"), Some("lost")) => "charge.dispute.closed",
+            (Some("dispute"), _) => "charge.dispute.created",
             (Some("refund"), Some("failed")) => "refund.failed",
             // Stripe tells nothing about a refund that succeeds at once.
             (Some("refund"), Some("succeeded")) if object["is_settled"] == true => "refund.updated",

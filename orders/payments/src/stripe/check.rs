@@ -31,7 +31,8 @@ const BYPASS_PENDING_CARD: &str = "pm_card_bypassPending";
 /// Each payment is this many times the smallest one, so that half of it can go back.
 const TIMES_SMALLEST: i64 = 20;
 
-const EVENTS: [&str; 6] = [
+const EVENTS: [&str; 7] = [
+    "charge.dispute.closed",
     "charge.refunded",
     "payment_intent.amount_capturable_updated",
     "payment_intent.canceled",

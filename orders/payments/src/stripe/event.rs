@@ -48,7 +48,8 @@ struct Data {
     object: Object,
 }
 
-/// A payment, a charge, which has the metadata of its payment, a refund, an account or a transfer.
+/// A payment, a charge, which has the metadata of its payment, a refund, a dispute, an account or a
+/// transfer.
 #[derive(Default, Deserialize)]
 struct Object {
     #[serde(default)]
@@ -93,6 +94,12 @@ impl Object {
             return Some(Subject::Transfer { payout });
         }
         let status = self.status.as_deref().unwrap_or_default();
+        if self.object == "dispute" {
+            // A bank can still reverse a lost one.
+            let is_decided = matches!(status, "lost" | "won");
+            let payment = self.payment_intent.filter(|_| is_decided)?;
+            return Some(Subject::DisputeClosed { payment });
+        }
         let has_failed = matches!(status, "failed" | "canceled");
         if self.object == "refund" && self.metadata.refund_id.is_none() {
             let payment = self.payment_intent.filter(|_| has_failed)?;
@@ -240,6 +247,16 @@ mod tests {
         };
         assert_eq!(read(&declined(PAGE)), None);
         assert!(read(&declined("")).is_some());
+    }
+
+    #[test]
+    fn only_a_decided_dispute_is_news() {
+        for (status, is_news) in [("needs_response", false), ("lost", true), ("won", true)] {
+            let dispute = json!({"object": "dispute", "id": "du_1", "status": status, "payment_intent": "pi_1", "metadata": {}});
+            let payment = "pi_1".to_owned();
+            let expected = is_news.then_some(Subject::DisputeClosed { payment });
+            assert_eq!(read(&dispute), expected);
+        }
     }
 
     #[test]

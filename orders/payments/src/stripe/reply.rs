@@ -31,6 +31,27 @@ pub(super) struct Intent {
     last_payment_error: Option<Detail>,
     #[serde(default)]
     next_action: Value,
+    /// The charge itself, if the request asked for it, or else its id.
+    #[serde(default)]
+    latest_charge: Value,
+}
+
+/// The members of a Dispute that the shop reads.
+#[derive(Clone, Debug, Deserialize)]
+pub(super) struct Dispute {
+    status: String,
+    amount: i64,
+}
+
+impl Dispute {
+    /// What the shopper keeps for good, in the units of Stripe.
+    pub(super) fn taken(&self) -> i64 {
+        if self.status == "lost" {
+            self.amount
+        } else {
+            0
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default, Deserialize)]
@@ -159,6 +180,10 @@ impl Intent {
     /// The mark of the shop that began the payment.
     pub(super) fn shop(&self) -> Option<&str> {
         self.metadata.shop.as_deref()
+    }
+
+    pub(super) fn is_disputed(&self) -> bool {
+        self.latest_charge["disputed"] == true
     }
 
     pub(super) fn is_uncaptured(&self) -> bool {

@@ -4,8 +4,8 @@ use storefront_types::OrderId;
 use uuid::Uuid;
 
 use super::{
-    INTENTS, REFUNDS, SESSIONS, Stripe, is_page, is_repeated, path, read,
-    reply::{GivenBack, Intent, Refusal, Session},
+    DISPUTES, INTENTS, REFUNDS, SESSIONS, Stripe, is_page, is_repeated, path, read,
+    reply::{Dispute, GivenBack, Intent, Refusal, Session},
     units,
 };
 use crate::{
@@ -178,12 +178,12 @@ impl Stripe {
     pub(super) async fn read_outflow(&self, reference: &str) -> Called<Outflow> {
         let payment = self.payment_of(reference).await?;
         // The refund itself then gets Stripe's reason.
-        let Some(intent) = self.intent(&payment).await? else {
+        let Some(intent) = self.intent_with_charge(&payment).await? else {
             return Ok(Outflow::default());
         };
         let currency = intent.found()?.amount.currency();
         let minor = |amount| units::from_stripe(amount, currency).amount();
-        let mut refunds = Vec::new();
+        let mut refunds: Vec<(Option<Uuid>, i64)> = Vec::new();
         let add = |given: &GivenBack| {
             let id = given.refund_id().and_then(|id| id.parse().ok());
             refunds.extend((given.taken() > 0).then(|| (id, minor(given.taken()))));
@@ -191,6 +191,9 @@ impl Stripe {
         };
         self.find_in_list(REFUNDS, ("payment_intent", &payment), add)
             .await?;
+        let refunded: i64 = refunds.iter().map(|(_, amount)| amount).sum();
+        let lost = self.charged_back(&intent, refunded).await?;
+        refunds.extend((lost > 0).then_some((None, lost)));
         let uncaptured = match intent.state() {
             PaymentState::Captured => minor(intent.amount - intent.amount_received),
             _ => 0,
@@ -199,6 +202,25 @@ impl Stripe {
             uncaptured,
             refunds,
         })
+    }
+
+    /// What lost disputes have taken, in minor units. A bank may also claim what is `refunded`
+    /// already, but no order gives back more than its payment.
+    pub(super) async fn charged_back(&self, intent: &Intent, refunded: i64) -> Called<i64> {
+        if !intent.is_disputed() {
+            return Ok(0);
+        }
+        let mut lost = 0;
+        let add = |dispute: &Dispute| {
+            lost += dispute.taken();
+            false
+        };
+        self.find_in_list(DISPUTES, ("payment_intent", &intent.id), add)
+            .await?;
+        let currency = intent.found()?.amount.currency();
+        let minor = |amount: i64| units::from_stripe(amount, currency).amount();
+        let left = minor(intent.amount_received) - refunded;
+        Ok(minor(lost).min(left).max(0))
     }
 
     async fn earlier_refund(&self, payment: &str, id: Uuid) -> Called<Option<GivenBack>> {

@@ -149,6 +149,14 @@ impl Statement {
         Ok(found.map(|found| found.reference))
     }
 
+    /// What lost disputes have taken from a payment beyond what is `refunded`, in minor units.
+    pub async fn charged_back(&self, payment: &ListedPayment, refunded: i64) -> Called<i64> {
+        match patiently(|| self.0.intent_with_charge(&payment.reference)).await? {
+            Some(intent) => patiently(|| self.0.charged_back(&intent, refunded)).await,
+            None => Ok(0),
+        }
+    }
+
     /// The sum of a payment's refunds in minor units, without those that failed.
     pub async fn refunded(&self, payment: &ListedPayment) -> Called<i64> {
         let filter = ("payment_intent", payment.reference.as_str());

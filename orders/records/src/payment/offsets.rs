@@ -1,5 +1,6 @@
 //! Keeps the shop from refunding money that the shopper has already: what was not captured, and what
-//! was refunded in the provider's dashboard. Such money settles the oldest refunds that were not sent.
+//! was refunded in the provider's dashboard or charged back. Such money settles the oldest refunds that
+//! were not sent.
 
 use orders_api::RefundState;
 use orders_db::{Connections, DatabaseError, within};

@@ -179,6 +179,14 @@ impl Settlement {
         }
     }
 
+    /// A chargeback counts as a refund at the provider.
+    pub async fn read_dispute(&self, payment: &str) -> Result<(), SettlementError> {
+        match self.payments.order_of(payment).await? {
+            Some(order) => self.read_refunds(order).await,
+            None => Ok(()),
+        }
+    }
+
     /// The money that the shop has refunded for changes that PostgreSQL has lost, and staff have not
     /// repeated. From now on, it counts
     /// in the order's balance.

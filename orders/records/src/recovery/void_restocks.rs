@@ -76,7 +76,8 @@ pub(super) async fn find_shelf(
     };
     let giver = last_giver(sql, sku).await?;
     let shelves = stock.locations.iter().filter(is_shelf);
-    let Some(shelf) = shelves.min_by_key(|at| Some(at.location.as_str()) != giver.as_deref()) else {
+    let Some(shelf) = shelves.min_by_key(|at| Some(at.location.as_str()) != giver.as_deref())
+    else {
         return Ok(stock
             .in_advance
             .is_none_or(|limit| limit.units < MAX_IN_ADVANCE));
