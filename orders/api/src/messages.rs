@@ -56,6 +56,8 @@ storefront_types::declare_messages! {
         "the goods of sellers cannot be exchanged or refunded as store credit; refund them to the payment method";
     no_money_for_credit() =
         "the shop does not hold the money of these items, so it cannot give store credit; record the payment first, or refund without store credit";
+    no_credit_from_blocked_card() =
+        "a gift card that paid for these items is blocked, so its money cannot become store credit; unblock the card, or refund without store credit";
     credit_needs_upgrade() =
         "an earlier version of orders is still running, and would not count store credit; finish the upgrade, and try again";
     amount_of_several_sellers() =

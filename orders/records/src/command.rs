@@ -534,6 +534,8 @@ pub enum NoCredit {
     NotHeld,
     /// An instance of an earlier release would take the credit for a debt of the shop.
     OlderInstance,
+    /// A gift card that paid is blocked, and the credit would make its money spendable again.
+    BlockedCard,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]

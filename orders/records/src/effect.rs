@@ -280,7 +280,7 @@ pub(crate) fn with_stock_details(
 
 /// The part of a refund that each gift card gets, in minor units, after `before` minor units went
 /// to the cards earlier.
-fn to_gift_cards(priced: &Priced, before: i64, refund: i64) -> Vec<(Sku, u32)> {
+pub(crate) fn to_gift_cards(priced: &Priced, before: i64, refund: i64) -> Vec<(Sku, u32)> {
     let mut start = 0;
     let after = before + refund;
     let mut parts = Vec::new();

@@ -18,6 +18,7 @@ use inventory_api::InventoryClient;
 use orders_api::{Contact, TIME_LIMIT, UnitsOf, Withdrawal};
 use orders_db::{Connections, DatabaseError, within};
 use orders_outbox::{Units, UnitsAt};
+use orders_pricing::gift_card_of;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 use sqlx::{AssertSqlSafe, PgConnection, PgExecutor, types::Json};
@@ -32,7 +33,7 @@ use crate::{
     booking,
     by_key::ID_PARAMETER,
     command::{Change, Command, NoCredit, PROVIDER_ACTOR, Refused, is_hold},
-    effect::Effect,
+    effect::{Effect, to_gift_cards},
     gift_card_refunds::{Claim, book_refund},
     gift_cards::Balances,
     own_fields,
@@ -639,24 +640,57 @@ async fn judge(
     let decided = aggregate.state.decide(&request.command);
     if let Ok(Some(change)) = &decided
         && aggregate.state.credit_to_issue(change) > 0
-        && let Err(refused) = Box::pin(check_credit(sql)).await?
+        && let Err(refused) = Box::pin(check_credit(sql, aggregate, change)).await?
     {
         return Ok(Err(refused));
     }
     Ok(decided.map_err(TransitionError::Refused))
 }
 
-/// Fails while an instance cannot count store credit, or PostgreSQL may have lost some.
-async fn check_credit(sql: &mut PgConnection) -> Result<Decided<()>, sqlx::Error> {
+/// Whether the store credit of a change has money that a card paid which is blocked now.
+async fn credits_blocked_card(
+    sql: &mut PgConnection,
+    order: &OrderAggregate,
+    change: &Change,
+) -> Result<bool, sqlx::Error> {
+    let account = &order.state.account;
+    let credit = change.breakdown().map_or(0, |one| one.to_store_credit);
+    let of_cards = account.credit_of_cards(credit);
+    let parts = to_gift_cards(&order.priced, account.to_cards, of_cards);
+    let cards: Vec<String> = parts
+        .iter()
+        .filter_map(|(sku, _)| gift_card_of(sku).map(str::to_owned))
+        .collect();
+    if cards.is_empty() {
+        return Ok(false);
+    }
+    let is_blocked = sqlx::query_scalar::<_, bool>(
+        "select exists (select from setting where kind = 'blocked_card' and id = any($1::text[]))",
+    );
+    is_blocked.bind(cards).fetch_one(sql).await
+}
+
+/// Fails if the money is that of a blocked card, while an instance cannot count store credit, and while
+/// PostgreSQL may have lost some.
+async fn check_credit(
+    sql: &mut PgConnection,
+    order: &OrderAggregate,
+    change: &Change,
+) -> Result<Decided<()>, sqlx::Error> {
     if orders_db::has_older_instance(&mut *sql).await? {
         let refused = Refused::NoCredit(NoCredit::OlderInstance);
         return Ok(Err(TransitionError::Refused(refused)));
     }
     let is_compared = sqlx::query_scalar::<_, bool>("select is_compared_with_inventory()");
-    Ok(match is_compared.fetch_one(sql).await? {
-        true => Ok(()),
-        false => Err(DatabaseError::Unavailable.into()),
-    })
+    if !is_compared.fetch_one(&mut *sql).await? {
+        return Ok(Err(DatabaseError::Unavailable.into()));
+    }
+    // The comparison restores lost blocks, so this comes after it.
+    if credits_blocked_card(sql, order, change).await? {
+        let refused = Refused::NoCredit(NoCredit::BlockedCard);
+        return Ok(Err(TransitionError::Refused(refused)));
+    }
+    Ok(Ok(()))
 }
 
 fn cancels(command: &Command) -> bool {

@@ -208,6 +208,28 @@ async fn a_refund_onto_a_blocked_card_is_never_spendable() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_money_of_a_blocked_card_becomes_no_store_credit() {
+    let (shop, orders, card) = open().await;
+    let (spender, price) = card.spender(&shop, &orders, 1).await;
+    let bought = buy(&spender, &price).await;
+    let order = order_of(&bought);
+    orders.settle().await;
+    let staff = as_owner(&orders);
+    let ship = format!("orders/{order}/ship");
+    staff.command(&ship, json!({"carrier": "UPS"})).await;
+    let lamp = json!({"lines": [{"sku": "LAMP", "quantity": 1}], "as_store_credit": true});
+    let credit = || act(&staff, order, "refund", &lamp).new_key();
+
+    card.set_blocked(&orders, true).await;
+    let refused = credit().await;
+    refused.expect(409).has("no_credit_from_blocked_card");
+    card.set_blocked(&orders, false).await;
+    credit().await.expect(200);
+    let issued = "gift_card where credit_order is not null";
+    assert_eq!(shop.running.count(issued).await, 1);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_block_withholds_a_refund_that_is_on_its_way() {
     let (shop, mut orders, card) = open().await;
     let (spender, price) = card.spender(&shop, &orders, 1).await;
