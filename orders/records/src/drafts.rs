@@ -314,6 +314,17 @@ impl DraftStore<'_> {
         Ok(replaced.map(StoredDraft::from))
     }
 
+    /// Links a draft to the order that has its unit, if PostgreSQL has one. The trigger `close_draft`
+    /// misses a draft that was lost in a restore, and written again after its order.
+    pub async fn close(self, draft: &StoredDraft) -> Result<(), DatabaseError> {
+        let close = sqlx::query(
+            "update draft_order set order_id = item.order_id, content = null from order_item item
+             where draft_order.id = $1 and draft_order.order_id is null and item.sku = $2",
+        );
+        let close = close.bind(draft.id).bind(draft.unit().as_str().to_owned());
+        within(close.execute(self.0)).await.map(drop)
+    }
+
     /// The chain of `follows` to which an order belongs, the oldest first.
     pub async fn followers(self, order: OrderId) -> Result<Vec<Follower>, DatabaseError> {
         let read = sqlx::query_as::<_, (Uuid, Uuid, Option<Uuid>)>(

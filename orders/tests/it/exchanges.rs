@@ -114,6 +114,16 @@ async fn an_exchange_moves_only_the_difference_and_happens_once() {
     assert_eq!(placed["order"]["total"]["amount"], 2_700);
     assert_eq!(running.stock("L").await.on_hand(), 9);
 
+    // A restore loses the draft, and its order returns from the inventory.
+    running.execute("delete from draft_order").await;
+    let lost = read(&staff, &order).await["exchanges"][0].clone();
+    assert_eq!(lost["state"], "unfinished");
+    let id = lost["id"].as_str().unwrap();
+    let finish = format!("orders/{order}/exchanges/{id}/finish");
+    let finished = staff.command(&finish, json!({})).await;
+    assert_eq!(replacement_of(&finished), large);
+    assert_eq!(staff.read("drafts").await["items"], json!([]));
+
     // A cheaper product, a dearer one, and one that is sold out.
     let cheaper = exchange(&order, &swap("M", "MUG")).new_key().await;
     replacement_of(&cheaper.expect(200).json());

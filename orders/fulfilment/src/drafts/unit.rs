@@ -86,6 +86,19 @@ impl App {
         unit.ok_or_else(|| orders_http::unavailable(messages::inventory_unavailable()))
     }
 
+    /// Also closes an open draft whose unit is sold.
+    async fn unit_of(
+        &self,
+        context: &CallContext,
+        draft: &StoredDraft,
+    ) -> Result<Unit, ProblemResponse> {
+        let unit = self.unit(context, &draft.unit()).await?;
+        if unit == Unit::Sold {
+            self.drafts().close(draft).await.map_err(database_failed)?;
+        }
+        Ok(unit)
+    }
+
     /// Lets the inventory sell an open draft. After an edit that broke off, this takes a new version.
     pub(super) async fn offer(
         &self,
@@ -93,13 +106,13 @@ impl App {
         draft: StoredDraft,
     ) -> Result<(StoredDraft, Unit), ProblemResponse> {
         let content = draft.open().map_err(refused)?;
-        let unit = self.unit(context, &draft.unit()).await?;
+        let unit = self.unit_of(context, &draft).await?;
         if unit != Unit::Withdrawn {
             return Ok((draft, unit));
         }
         let renewed = self.drafts().replace(&draft, Some(content)).await;
         let renewed = renewed.map_err(database_failed)?.ok_or_else(outdated)?;
-        let unit = self.unit(context, &renewed.unit()).await?;
+        let unit = self.unit_of(context, &renewed).await?;
         Ok((renewed, unit))
     }
 
@@ -112,7 +125,7 @@ impl App {
     ) -> Result<StoredDraft, ProblemResponse> {
         let sku = draft.unit();
         // It is created first, because the command of somebody who opens the link may still be on its way.
-        let mut unit = self.unit(context, &sku).await?;
+        let mut unit = self.unit_of(context, draft).await?;
         if unit == Unit::Free {
             let request = AdjustRequest {
                 id: CommandId::new(Uuid::now_v7()),
