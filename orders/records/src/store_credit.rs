@@ -29,7 +29,7 @@ pub(crate) struct CreditCard {
     pub(crate) id: Id,
     pub(crate) amount: i64,
     pub(crate) number: i32,
-    /// `None`: PostgreSQL has lost the refund.
+    /// `None`: PostgreSQL has lost the refund, and staff have not repeated all of it.
     pub(crate) version: Option<i32>,
     pub(crate) is_active: bool,
 }
@@ -96,6 +96,35 @@ impl Origin {
             is_active: false,
         })
     }
+}
+
+/// Gives `version` to the restored cards that refunds have counted in full, the oldest first, and returns
+/// their ids. `uncounted` is the credit that still lacks its refund.
+fn count_restored(cards: &mut [CreditCard], version: i32, mut uncounted: i64) -> Vec<String> {
+    let mut counted = Vec::new();
+    for card in cards.iter_mut().rev().filter(|card| card.version.is_none()) {
+        if uncounted > 0 {
+            uncounted -= card.amount;
+        } else {
+            card.version = Some(version);
+            counted.push(card.id.as_str().to_owned());
+        }
+    }
+    counted
+}
+
+/// Makes restored cards those of the refund that repeats theirs, and is about to become `version`.
+/// Otherwise, each later refund of the order would name them too. The order must be locked.
+pub(crate) async fn adopt(
+    sql: &mut PgConnection,
+    cards: &mut [CreditCard],
+    version: i32,
+    uncounted: i64,
+) -> sqlx::Result<()> {
+    let counted = count_restored(cards, version, uncounted);
+    let update = sqlx::query("update gift_card set credit_version = $2 where id = any($1::text[])");
+    let update = update.bind(counted).bind(version);
+    update.execute(sql).await.map(drop)
 }
 
 /// Turns the id of an order into that of the command which gives its card the first balance, and back.
@@ -165,6 +194,25 @@ mod tests {
         assert_ne!(command, order);
         assert_ne!(command, masked(order, "second"));
         assert_eq!(masked(command, "first"), order);
+    }
+
+    #[test]
+    fn a_restored_card_belongs_to_the_refund_that_counts_its_end() {
+        let mut cards = [0, 1].map(|number| CreditCard {
+            id: id_of(&format!("CARD{number}")),
+            amount: 2_000,
+            number,
+            version: None,
+            is_active: true,
+        });
+        for (version, uncounted, expected) in [
+            (5, 3_000, [None, None]),
+            (6, 2_000, [Some(6), None]),
+            (7, 0, [Some(6), Some(7)]),
+        ] {
+            count_restored(&mut cards, version, uncounted);
+            assert_eq!(cards.each_ref().map(|card| card.version), expected);
+        }
     }
 
     #[test]

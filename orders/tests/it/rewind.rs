@@ -173,6 +173,8 @@ async fn lost_store_credit_returns_and_its_refund_is_not_paid_twice() {
     let repeated = refund(&orders, false).await;
     assert_eq!(repeated["store_credit"], issued);
     assert_eq!(repeated["balance"]["owed"]["amount"], 0);
+    let without_refund = "gift_card where credit_version is null";
+    assert_eq!(running.count(without_refund).await, 0);
     let next = refund(&orders, true).await;
     assert_ne!(next["store_credit"][1]["id"], issued[0]["id"]);
     assert_eq!(next["balance"]["refunded"]["amount"], 4_000);

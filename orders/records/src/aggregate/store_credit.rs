@@ -10,7 +10,7 @@ use crate::{
     command::{Change, Replacement},
     gift_cards::EnteredCard,
     link::OrderLinks,
-    store_credit::{CreditCard, Origin},
+    store_credit::{CreditCard, Origin, adopt},
 };
 
 impl OrderAggregate {
@@ -91,10 +91,16 @@ impl OrderAggregate {
         sql: &mut PgConnection,
         change: &Change,
     ) -> sqlx::Result<()> {
+        let version = self.state.version + 1;
+        let credit = change.breakdown().map_or(0, |one| one.to_store_credit);
+        let lost = self.state.account.unrecorded_credit();
+        if credit > 0 && lost > 0 {
+            adopt(sql, &mut self.credit_cards, version, lost - credit).await?;
+        }
         let amount = self.state.credit_to_issue(change);
         if amount > 0 {
             let number = self.credit_cards.last().map_or(0, |last| last.number + 1);
-            let place = (number, self.state.version + 1);
+            let place = (number, version);
             let balance = Money::new(amount, self.priced.quote.currency);
             let card = self.origin().issue(sql, place, balance).await?;
             self.credit_cards.push(card);
