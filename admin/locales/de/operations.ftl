@@ -13,6 +13,7 @@ operations-problems = Probleme
 operations-regions = Regionen
 operations-term = Wahlperiode { $term }
 operations-region = Region
+operations-only-region = Hauptregion
 operations-replication = Replikation
 operations-delay = Verzögerung
 operations-leader = Führend

@@ -13,6 +13,7 @@ operations-problems = Problems
 operations-regions = Regions
 operations-term = Term { $term }
 operations-region = Region
+operations-only-region = Main region
 operations-replication = Replication
 operations-delay = Delay
 operations-leader = Leader

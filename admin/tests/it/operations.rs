@@ -45,3 +45,17 @@ async fn a_failing_job_stands_above_the_healthy_ones_with_its_error() {
     }
     assert!(folded.contains("orders: carts"));
 }
+
+#[tokio::test]
+async fn a_region_shows_its_id_only_beside_others() {
+    let region = |id: &str| json!({"region": id, "is_leader": false, "entries_behind": 0, "round_trip_ms": 1});
+    for (regions, name) in [
+        (vec![region("eu")], "Main region"),
+        (vec![region("eu"), region("us")], "eu"),
+    ] {
+        let status = json!({"regions": regions, "term": 1, "orders_to_record": 0, "backlog": null});
+        let shop = Shop::start(&[("GET status", 200, status)]).await;
+        let page = shop.open("/operations").await;
+        page.has(&format!("<th scope=\"row\">{name}</th>"));
+    }
+}

@@ -91,3 +91,13 @@ async fn a_shop_without_sellers_has_no_field_for_them() {
         assert_eq!(shop.got(request), None, "{request}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_settings_offer_sellers_only_under_eu_law() {
+    for (country, is_offered) in [("US", false), ("AT", true)] {
+        let business = json!({"country": country, "zone": "UTC"});
+        let shop = Shop::start(&[("GET business", 200, business)]).await;
+        let page = shop.open("/settings").await.text;
+        assert_eq!(page.contains("href=\"/sellers\""), is_offered, "{country}");
+    }
+}
