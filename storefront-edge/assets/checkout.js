@@ -89,6 +89,20 @@
     location.assign(form.getAttribute("action") + query);
   };
 
+  // The note above the form ends with the last marked field. A refused code has its own message.
+  const dropNote = () => {
+    if (!form.querySelector("[aria-invalid]:not([name=code])")) document.getElementById("mistakes")?.remove();
+  };
+
+  // The shop checks the field again with the next request.
+  const unmark = (field) => {
+    if (!field.matches("[aria-invalid]:not([name=code])")) return;
+    document.getElementById(`wrong-${field.name}`)?.remove();
+    field.removeAttribute("aria-invalid");
+    field.removeAttribute("aria-describedby");
+    dropNote();
+  };
+
   const update = async (isAfterPause) => {
     const own = ++asked;
     clearTimeout(pause);
@@ -115,6 +129,7 @@
     const focused = document.activeElement, before = consent(document), after = consent(page);
     if (before.box?.checked && after.box && before.goods === after.goods) after.box.checked = true;
     arrange(page);
+    dropNote();
     need(true);
     for (const id of shown) {
       const part = document.getElementById(id), next = page.getElementById(id);
@@ -135,9 +150,10 @@
     pause = setTimeout(() => update(true), PAUSE_MS);
   };
 
-  form.addEventListener("input", ({ target: { name } }) => {
+  form.addEventListener("input", ({ target }) => {
     keep();
-    if (name === "postal_code" && !hasHook()) updateSoon();
+    unmark(target);
+    if (target.name === "postal_code" && !hasHook()) updateSoon();
   });
   // The page that follows has the price.
   form.addEventListener("submit", () => {

@@ -290,6 +290,21 @@ async fn a_postcode_is_needed_only_where_the_country_has_some() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_note_about_wrong_fields_ends_with_their_correction() {
+    let (edge, _) = shop().await;
+    tokio::task::block_in_place(|| {
+        let mut page = open(&edge);
+        // Unlike a click, this sends the empty contact.
+        page.run("document.querySelector('#checkout').submit()");
+        let messages = "document.querySelectorAll('.note[role=alert], #wrong-contact').length";
+        let is_refused = format!("document.readyState == 'complete' && {messages} == 2");
+        page.wait("the refusal", &is_refused);
+        fill(&mut page, "contact", "ann@example.org");
+        assert_eq!(page.run(messages), 0);
+    });
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn the_price_follows_a_postcode_that_is_typed_last() {
     let (edge, _) = shop().await;
     tokio::task::block_in_place(|| {
