@@ -93,6 +93,11 @@ pub(crate) fn explained(form: Option<&Form>, mut problem: Value) -> Value {
             let name = param["name"].as_str().unwrap_or_default();
             let field = field_of(name);
             let reason = reason::of_field(param, "reason");
+            // The `id` of a page or a collection is its handle. Elsewhere, it is a name.
+            let name = match param["code"].as_str() {
+                Some("content_handle_taken" | "invalid_content_handle") => "handle",
+                _ => name,
+            };
             json!({"field": field, "label": label(name), "reason": reason})
         })
         .collect();
@@ -230,6 +235,20 @@ mod tests {
         explain_changed_order(&mut problem);
         assert_eq!(problem["reload"]["url"], "/orders/7");
         assert_eq!(problem["detail"], t!("refused-order-stands"));
+    }
+
+    #[test]
+    fn the_id_of_a_collection_is_called_its_handle() {
+        let form = Form::parse(b"id=sale");
+        for reason in [
+            messages::content_handle_taken("sale"),
+            messages::invalid_content_handle(64_usize),
+        ] {
+            let problem = Problem::new(ProblemType::AlreadyTaken).invalid_param("id", reason);
+            let told = explained(Some(&form), json!(problem));
+            assert_eq!(told["wrong"][0]["label"], "URL handle");
+            assert_eq!(told["wrong"][0]["field"], "id");
+        }
     }
 
     #[test]
