@@ -7,6 +7,7 @@ use orders_api::{
 use serde::Serialize;
 use storefront_types::{Money, OrderId};
 use texts::{
+    postcode,
     spreadsheet::{self, Dialect},
     zone::Zone,
 };
@@ -80,6 +81,16 @@ fn ounces(grams: u64) -> String {
     format!("{}.{}", tenths / 10, tenths % 10)
 }
 
+/// People group the digits of a postcode, as in `110 034`. Carriers expect only the country's own groups.
+fn postal_code(country: &str, stored: &str) -> String {
+    let digits = stored.replace(' ', "");
+    let is_whole = postcode::example(country).is_some_and(|example| example.len() == digits.len());
+    match is_whole && digits.bytes().all(|byte| byte.is_ascii_digit()) {
+        true => postcode::written(country, &digits),
+        false => stored.to_owned(),
+    }
+}
+
 impl<'a> Label<'a> {
     fn packages(&self) -> impl Iterator<Item = (&'a LabelOrder, &'a LabelPackage)> {
         std::iter::once((self.order, self.package)).chain(self.added.iter().copied())
@@ -148,7 +159,7 @@ impl<'a> Label<'a> {
             address.line2.clone().unwrap_or_default(),
             address.city.clone(),
             address.region.clone().unwrap_or_default(),
-            address.postal_code.clone(),
+            postal_code(&address.country, &address.postal_code),
             address.country.clone(),
             Vec::from_iter(titles).join("; "),
             Vec::from_iter(skus).join("; "),
@@ -223,6 +234,18 @@ impl<'a> Export<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_postcode_has_only_the_spaces_of_its_country() {
+        for (country, stored, expected) in [
+            ("IN", "560 001", "560001"),
+            ("SE", "123 45", "123 45"),
+            ("GB", "SW1A 1AA", "SW1A 1AA"),
+            ("US", "02108-1234", "02108-1234"),
+        ] {
+            assert_eq!(postal_code(country, stored), expected);
+        }
+    }
 
     #[test]
     fn whole_ounces_survive_their_storage_in_grams() {
