@@ -35,6 +35,8 @@ async fn pages_have_the_chosen_look_and_their_own_descriptions() {
     let style = quoted.find(|part| part.ends_with(".css")).unwrap();
     let style = shop.page(style).await;
     style.has("--ratio:3/4");
+    let outlines = style.text.matches(".tone-unknown{").count();
+    assert_eq!(outlines, 2, "a logo from a URL has one in each scheme");
     assert!(!style.text.contains("prefers-color-scheme"));
 
     for (path, description) in [
