@@ -574,3 +574,19 @@ async fn a_shopper_without_a_slot_sees_the_position_and_keeps_the_form() {
     assert!(ticket.len() > 64, "{ticket}");
     other.abort();
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_shop_without_double_opt_in_says_that_some_buyers_get_the_link() {
+    let guest = Guest::start(&[]).await;
+    let business = json!({"name": "Oak", "address": "1 Main St", "country": "US"});
+    let rules = json!({"currencies": {}, "business": business});
+    let catalog = &guest.shop.catalog;
+    let path = orders_api::paths::PRICE_RULES;
+    catalog.documents.lock().unwrap().insert(path, rules);
+    catalog.purge(1, "shop");
+    until("the hint at the newsletter's box", async || {
+        let page = guest.get("/checkout").await.text;
+        page.contains("In some countries, I first get a link to confirm.")
+    })
+    .await;
+}
