@@ -1,6 +1,9 @@
 //! What the country of a business decides: currency, time zone, tax style, units and legal pages.
 
-use std::{collections::BTreeMap, sync::LazyLock};
+use std::{
+    collections::BTreeMap,
+    sync::{LazyLock, OnceLock},
+};
 
 use serde::{
     Deserialize, Serialize,
@@ -12,13 +15,16 @@ use crate::zone::{self, Zone};
 
 const COUNTRIES: &str = include_str!("../data/countries.tsv");
 
-static PROFILES: LazyLock<BTreeMap<Country, Profile>> = LazyLock::new(|| {
+static ROWS: LazyLock<Vec<Vec<&str>>> = LazyLock::new(|| {
     let lines = COUNTRIES.lines().filter(|line| !line.starts_with('#'));
-    let rows: Vec<Vec<&str>> = lines.map(|line| line.split('\t').collect()).collect();
-    let countries = rows.iter().filter_map(|row| row.first()?.parse().ok());
-    countries
-        .filter_map(|country| Some((country, Profile::read(&rows, country)?)))
-        .collect()
+    lines.map(|line| line.split('\t').collect()).collect()
+});
+
+/// A profile opens the time zones of its country, and most processes need only one.
+static PROFILES: LazyLock<BTreeMap<Country, OnceLock<Profile>>> = LazyLock::new(|| {
+    let codes = ROWS.iter().filter_map(|row| row.first());
+    let countries = codes.filter_map(|code| code.parse::<Country>().ok());
+    countries.map(|code| (code, OnceLock::new())).collect()
 });
 
 /// What a country calls its tax on sales.
@@ -99,13 +105,13 @@ fn variant<T: Deserialize<'static>>(name: &'static str) -> Option<T> {
 
 impl Profile {
     pub fn of(country: Country) -> &'static Self {
-        PROFILES
-            .get(&country)
-            .expect("the file has a row for each country")
+        const COMPLETE: &str = "the file has a valid row for each country";
+        let profile = PROFILES.get(&country).expect(COMPLETE);
+        profile.get_or_init(|| Self::read(&ROWS, country).expect(COMPLETE))
     }
 
     pub fn all() -> impl Iterator<Item = &'static Self> {
-        PROFILES.values()
+        PROFILES.keys().copied().map(Self::of)
     }
 
     /// The language of a new shop. The built-in pages are in English and German.
