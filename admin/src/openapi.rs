@@ -14,7 +14,8 @@ pub(crate) static DOCUMENTS: LazyLock<[Value; 4]> =
     LazyLock::new(|| [ORDERS, CATALOG, ACCOUNTS, NOTIFICATIONS].map(parse));
 
 fn parse(document: &str) -> Value {
-    serde_json::from_str(document).unwrap_or_default()
+    // Unlike the generic `from_str`, this runs in `serde_json`, which debug builds optimize.
+    document.parse().unwrap_or_default()
 }
 
 pub(crate) fn entries(object: &Value) -> impl Iterator<Item = (&String, &Value)> {

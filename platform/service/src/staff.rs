@@ -111,20 +111,26 @@ pub struct StaffGuard {
 impl StaffGuard {
     /// Reads the permissions from `x-permission` and `x-seller` in the document of the admin API.
     pub fn new(verifier: Verifier, document: &OpenApi) -> Self {
-        let document = serde_json::to_value(document).unwrap_or_default();
-        let paths = document["paths"].as_object().into_iter().flatten();
-        let operations = paths.flat_map(|(path, methods)| {
-            let methods = methods.as_object().into_iter().flatten();
-            methods.filter_map(move |(method, operation)| {
-                let permission = match operation["x-permission"].as_str()? {
+        let operations = document.paths.paths.iter().flat_map(|(path, item)| {
+            let methods = [
+                ("GET", &item.get),
+                ("PUT", &item.put),
+                ("POST", &item.post),
+                ("PATCH", &item.patch),
+                ("DELETE", &item.delete),
+            ];
+            methods.into_iter().filter_map(move |(method, operation)| {
+                let extensions = operation.as_ref()?.extensions.as_ref()?;
+                let permission = match extensions.get("x-permission")?.as_str()? {
                     "any" => None,
                     name => Some(name.parse().ok()?),
                 };
+                let seller = extensions.get("x-seller");
                 let rule = Rule {
                     permission,
-                    is_open_to_sellers: operation["x-seller"] == true,
+                    is_open_to_sellers: seller == Some(&serde_json::Value::Bool(true)),
                 };
-                Some(((method.to_ascii_uppercase(), path.clone()), rule))
+                Some(((method.to_owned(), path.clone()), rule))
             })
         });
         Self {
