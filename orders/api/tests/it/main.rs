@@ -4,7 +4,8 @@ use serde_json::{Value, json};
 
 #[test]
 fn schemathesis_expects_the_attempt_limit_of_coupons() {
-    let settings: Value = toml::from_str(include_str!("../../../../schemathesis.toml")).unwrap();
+    let settings = include_str!("../../../../deploy/integrations/schemathesis.toml");
+    let settings: Value = toml::from_str(settings).unwrap();
     let mut operations = settings["operations"].as_array().unwrap().iter();
     let coupons = operations.find(|operation| operation["include-path"] == "/v1/cart/coupons");
     for check in ["positive_data_acceptance", "negative_data_rejection"] {
