@@ -379,6 +379,23 @@ async fn a_sign_in_keeps_the_codes_of_both_carts() {
     assert_eq!(cart.gift_cards.len(), 1);
 }
 
+/// If the discount ended, a checkout without a quote would take the list price for the one shown.
+#[tokio::test(start_paused = true)]
+async fn a_view_shows_no_discount_that_its_cart_cannot_store() {
+    let stores = [Store::Redis(Region::Home), Store::Postgres(Region::Home)];
+    for (viewed_at, is_stored) in [(18_000, true), (21_000, false)] {
+        let guest = Guest::facing(stores.map(|store| down(store, 20_000, 60_000)).into());
+        guest.shop.world.wait_until(15_000).await;
+        guest.add(0, "sofa").await;
+        let (mut checkouts, owner) = guest.at(0);
+        let cart = checkouts.add_code(&owner, merchant::COUPON).await.unwrap();
+        guest.shop.world.wait_until(viewed_at).await;
+        let shown = checkouts.show(&owner, &cart).await;
+        assert_eq!(shown.discounts.len(), usize::from(is_stored));
+        assert_eq!(shown.total == cart.total(), !is_stored);
+    }
+}
+
 #[tokio::test(start_paused = true)]
 async fn a_delayed_attempt_buys_its_cart_only_if_that_has_not_changed() {
     for is_changed in [false, true] {

@@ -7,7 +7,7 @@ use storefront_types::Country;
 use texts::clean;
 
 use crate::{
-    cart::{CartQuote, CartRecord, Owner, Register, Shortage, ShownPrice, StoredRates},
+    cart::{CartError, CartQuote, CartRecord, Owner, Register, Shortage, ShownPrice, StoredRates},
     checkout::{
         checkouts::{Checkouts, NotBought},
         ledger::purchase::Service,
@@ -52,13 +52,13 @@ impl Checkouts {
         })
     }
 
-    /// The cart with its discounts. If the cart cannot be priced, the discounts are missing until
-    /// the checkout.
+    /// The cart with its discounts. If its price cannot be calculated or stored, the discounts are
+    /// missing until the checkout.
     pub async fn show(&self, owner: &Owner, cart: &CartRecord) -> Cart {
         let mut shown = cart.shown();
         let priced = self.price_of_goods(cart).await;
-        self.note_shown(owner, cart, priced.as_ref()).await;
-        if let Some(priced) = priced {
+        let is_noted = self.note_shown(owner, cart, priced.as_ref()).await;
+        if let Some(priced) = priced.filter(|_| is_noted) {
             shown.discounts = quotes::discounts_on_goods(&priced);
             shown.total = Some(priced.goods());
         }
@@ -79,31 +79,43 @@ impl Checkouts {
 
     /// Stores that the shopper sees this copy, and at which price. A cart without deductions needs
     /// no write, unless a fault may have changed it.
+    ///
+    /// Returns whether the shopper may see the price. A checkout without a quote could charge more
+    /// than one that the cart does not know.
     pub(crate) async fn note_shown(
         &self,
         owner: &Owner,
         cart: &CartRecord,
         priced: Option<&Priced>,
-    ) {
+    ) -> bool {
         let price = priced
             .map(ShownPrice::of)
             .filter(|price| Some(*price) != cart.list_price());
         let needs_view = self.carts.needs_view(owner, cart);
-        if price == cart.shown_price && !needs_view {
-            return;
+        let is_known = price == cart.shown_price;
+        if is_known && !needs_view {
+            return true;
         }
         let noted = self.carts.change(owner, |live| {
             if live.is_priced_like(cart) {
                 live.shown_price = price;
                 live.mark_seen(self.carts.seen_now());
-            } else if needs_view {
+                return Ok(true);
+            }
+            if needs_view {
                 live.mark_unseen();
             }
-            Ok(())
+            // A later change has a view of its own. An older copy is the row, while Redis is lost.
+            Ok(live.version > cart.version)
         });
-        if let Err(error) = Box::pin(noted).await {
-            tracing::warn!(%error, "a cart lacks the price that it showed");
-        }
+        let is_stored = match Box::pin(noted).await {
+            Ok((_, is_stored)) => is_stored,
+            Err(error) => {
+                tracing::warn!(%error, "cannot store the view of a cart");
+                false
+            }
+        };
+        is_stored || is_known || price.is_none()
     }
 
     /// Prices the cart for an address, and keeps the quote with the cart.
@@ -157,8 +169,11 @@ impl Checkouts {
         rates: Option<StoredRates>,
     ) -> Result<QuoteResponse, NotBought> {
         let quote = self.quote_at(owner, &mut cart, choice, rates).await?;
-        if let Some(stored) = &cart.quote {
-            self.note_shown(owner, &cart, Some(&stored.priced)).await;
+        if let Some(stored) = &cart.quote
+            && !self.note_shown(owner, &cart, Some(&stored.priced)).await
+        {
+            let reason = "the cart cannot store the price of its quote".to_owned();
+            return Err(CartError::Unavailable(reason).into());
         }
         Ok(quote)
     }
