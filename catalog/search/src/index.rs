@@ -267,7 +267,10 @@ impl Indexer {
     async fn follow(&self, follower: &mut Follower, writer: &str) -> anyhow::Result<()> {
         let until = Instant::now() + CHECK;
         while Instant::now() < until && !self.stopping.is_cancelled() {
-            let fetched = follower.fetch(writer).await?;
+            let Some(fetched) = follower.fetch(writer).await? else {
+                sleep(POLL_INTERVAL).await;
+                break;
+            };
             if let Some(files) = fetched.files {
                 let folder = self.folder.clone();
                 let Some(open) = blocking(move || folder::open(&folder)).await? else {

@@ -5,7 +5,7 @@
 
 use std::{
     collections::{HashSet, VecDeque},
-    io,
+    fmt, io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, PoisonError},
     time::{Duration, Instant},
@@ -48,6 +48,10 @@ const MAX_KEPT: usize = 100;
 
 /// Longest wait for a response or for the next part of a file.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
+
+/// A catalog has the lease before it has opened its index, and the former writer withdraws its files.
+/// A writer that offers nothing for longer is building a new index, or has a fault.
+const MAX_HANDOVER: Duration = Duration::from_secs(10);
 
 /// Size limit of the list of files.
 const MAX_LIST_BYTES: usize = 16 * 1024 * 1024;
@@ -206,7 +210,21 @@ pub(super) struct Follower {
     generation: Option<String>,
     /// Searches use `generation`. Until then, each fetch repeats it.
     is_shown: bool,
+    /// The first `404` since the last successful fetch.
+    missing_since: Option<Instant>,
 }
+
+/// The writer has responded to this URL with `404`.
+#[derive(Debug)]
+struct NotOffered(String);
+
+impl fmt::Display for NotOffered {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "the writer does not offer {} yet", self.0)
+    }
+}
+
+impl std::error::Error for NotOffered {}
 
 /// The response of the writer.
 pub(super) struct Fetched {
@@ -222,6 +240,7 @@ impl Follower {
             folder,
             generation: None,
             is_shown: false,
+            missing_since: None,
         }
     }
 
@@ -236,6 +255,9 @@ impl Follower {
         let response = timeout(READ_TIMEOUT, self.http.send(request))
             .await
             .context("no response in time")??;
+        if response.status() == StatusCode::NOT_FOUND {
+            return Err(NotOffered(url.to_owned()).into());
+        }
         ensure!(
             response.status() == StatusCode::OK,
             "{url} returned {}",
@@ -244,8 +266,25 @@ impl Follower {
         Ok(response.into_body())
     }
 
-    /// Copies what changed. If it fails, the local index stays as it was.
-    pub(super) async fn fetch(&mut self, writer: &str) -> anyhow::Result<Fetched> {
+    /// Copies what changed. If it fails, the local index stays as it was. `None` while the writer
+    /// changes.
+    pub(super) async fn fetch(&mut self, writer: &str) -> anyhow::Result<Option<Fetched>> {
+        match self.copy(writer).await {
+            Ok(fetched) => {
+                self.missing_since = None;
+                Ok(Some(fetched))
+            }
+            Err(error) if error.is::<NotOffered>() => {
+                let since = self.missing_since.get_or_insert_with(Instant::now);
+                (since.elapsed() < MAX_HANDOVER)
+                    .then_some(None)
+                    .ok_or(error)
+            }
+            Err(error) => Err(error),
+        }
+    }
+
+    async fn copy(&mut self, writer: &str) -> anyhow::Result<Fetched> {
         let known = self
             .generation
             .as_ref()
@@ -332,4 +371,28 @@ async fn write(target: &Path, content: &[u8]) -> io::Result<()> {
     file.write_all(content).await?;
     file.sync_all().await?;
     tokio::fs::rename(part, target).await
+}
+
+#[cfg(test)]
+mod tests {
+    use axum::{Router, routing::get};
+    use tokio::net::TcpListener;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn a_writer_without_an_index_is_a_failure_only_after_the_handover() {
+        let folder = tempfile::tempdir().unwrap();
+        let copies = Arc::new(Copies::new(folder.path().to_owned()));
+        let routes: Router = Router::new().route(LIST, get(list)).with_state(copies);
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let writer = listener.local_addr().unwrap().to_string();
+        tokio::spawn(async move { axum::serve(listener, routes).await });
+
+        let mut follower = Follower::new(folder.path().to_owned());
+        assert!(follower.fetch(&writer).await.unwrap().is_none());
+        follower.missing_since = Instant::now().checked_sub(MAX_HANDOVER);
+        let late = follower.fetch(&writer).await;
+        assert!(late.is_err_and(|error| error.is::<NotOffered>()));
+    }
 }
