@@ -54,7 +54,9 @@ fn quote_sub_orders(cart: &Cart, rates: &Rates) -> Result<Quote, PricingError> {
         let quote = quote_one_sub_order(&sub_order, rates)?;
         Ok((sub_order, quote))
     };
-    let priced = sub_orders::divide(cart).into_iter().map(priced);
+    let mut parts = sub_orders::divide(cart);
+    rates.share_prices(&mut parts);
+    let priced = parts.into_iter().map(priced);
     let priced: Vec<_> = priced.collect::<Result<_, PricingError>>()?;
     let mut quote = sub_orders::add(cart, &priced).ok_or(PricingError::InvalidCart)?;
 

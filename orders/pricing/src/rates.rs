@@ -11,7 +11,7 @@ use crate::{
     cart::{Cart, Line, Method, ShippingRate},
     check::{MAX_NAME, is_name},
     discount::{MAX_AMOUNT, is_amount},
-    rounding::ONE,
+    rounding::{ONE, spread},
 };
 
 /// Several carriers with all their services. A cart stores them, and a page lists them.
@@ -48,6 +48,13 @@ fn stays(method: &Method) -> bool {
 fn is_taken(cart: &Cart, id: &Id) -> bool {
     let mut methods = cart.shipping_methods.iter();
     id.as_str() == NO_SHIPPING || methods.any(|method| stays(method) && method.id == *id)
+}
+
+/// At least 1, so that parcels without weights have equal shares.
+fn weight_g(parcel: &Cart) -> i64 {
+    let shipped = parcel.lines.iter().filter(|line| line.needs_shipping());
+    let weights = shipped.map(|line| i64::from(line.weight_g) * i64::from(line.quantity));
+    weights.sum::<i64>().max(1)
 }
 
 impl Rates {
@@ -133,6 +140,26 @@ impl Rates {
                 pick_up: None,
                 locations: Vec::new(),
             });
+        }
+    }
+
+    /// The hook has priced the whole cart, so the parcels that use its methods share each price, by
+    /// weight.
+    pub(crate) fn share_prices(&self, sub_orders: &mut [Cart]) {
+        let uses_hook = |sub_order: &&mut Cart| {
+            let mut methods = sub_order.shipping_methods.iter();
+            sub_order.needs_shipping() && methods.any(|method| !stays(method))
+        };
+        let mut parcels: Vec<&mut Cart> = sub_orders.iter_mut().filter(uses_hook).collect();
+        let weights: Vec<i64> = parcels.iter().map(|parcel| weight_g(parcel)).collect();
+        for rated in self.shipping_methods.iter().flatten() {
+            for (parcel, share) in parcels.iter_mut().zip(spread(rated.price, &weights)) {
+                let methods = parcel.shipping_methods.iter_mut();
+                let methods = methods.filter(|method| method.id == rated.id);
+                for rate in methods.flat_map(|method| &mut method.rates) {
+                    rate.price = share;
+                }
+            }
         }
     }
 

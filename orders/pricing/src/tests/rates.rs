@@ -100,6 +100,21 @@ fn a_seller_keeps_its_methods_and_gets_the_tax_rates() {
 }
 
 #[test]
+fn parcels_share_the_price_of_the_hook_by_weight() {
+    for (lamp_g, oil_g, expected) in [(1_000, 1_000, [860, 430]), (0, 0, [645, 645])] {
+        let cart = cart(|cart| {
+            cart["lines"][0]["weight_g"] = json!(lamp_g);
+            cart["lines"][1]["weight_g"] = json!(oil_g);
+            cart["lines"][1]["sku"] = json!("seller:mill:OIL");
+        });
+        let quote = quoted(cart, &express());
+        let shares: Vec<_> = quote.parts.iter().map(|part| part.shipping.price).collect();
+        assert_eq!(shares, expected);
+        assert_eq!(quote.shipping.price, 1_290);
+    }
+}
+
+#[test]
 fn an_invalid_value_spoils_the_whole_response() {
     let method = |id: &str, price: Value| json!({"id": id, "price": price});
     let of_methods = [
