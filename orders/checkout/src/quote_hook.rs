@@ -13,6 +13,7 @@ use storefront_webhook::{Payload, WebhookClient};
 use time::OffsetDateTime;
 use tokio::{
     sync::Semaphore,
+    task::JoinHandle,
     time::{Instant, timeout},
 };
 use uuid::Uuid;
@@ -29,6 +30,9 @@ const CLIENT_TIMEOUT: Duration = Duration::from_secs(15);
 
 /// The list of problems has a failure for this time, unless a later call succeeds.
 const PROBLEM_LIFETIME: Duration = Duration::from_secs(15 * 60);
+
+/// A page repeats an abandoned quote after one round trip between regions.
+const ABANDONED_LIFETIME: Duration = Duration::from_secs(5);
 
 const CALLS: &str = "orders_quote_hook_calls_total";
 
@@ -53,6 +57,51 @@ struct Target {
     url: String,
     health: Health,
     failure: Mutex<Option<(Instant, String)>>,
+    /// At most [`MAX_CONCURRENT_CALLS`], the oldest first.
+    abandoned: Mutex<Vec<Abandoned>>,
+}
+
+type Exchange = JoinHandle<Result<Vec<u8>, Failure>>;
+
+/// A call whose quote was cancelled, as the follow-up of a batch is after half a second. The next
+/// quote with this body continues it, and so waits for only one timeout.
+struct Abandoned {
+    body: String,
+    at: Instant,
+    exchange: Exchange,
+}
+
+impl Target {
+    fn take_abandoned(&self, body: &str) -> Option<Exchange> {
+        let mut abandoned = lock(&self.abandoned);
+        abandoned.retain(|call| call.at.elapsed() < ABANDONED_LIFETIME);
+        let position = abandoned.iter().position(|call| call.body == body)?;
+        Some(abandoned.remove(position).exchange)
+    }
+}
+
+/// Abandons the call that it has when it is dropped.
+struct Waiting<'a> {
+    target: &'a Target,
+    body: &'a str,
+    exchange: Option<Exchange>,
+}
+
+impl Drop for Waiting<'_> {
+    fn drop(&mut self) {
+        let Some(exchange) = self.exchange.take() else {
+            return;
+        };
+        let mut abandoned = lock(&self.target.abandoned);
+        if abandoned.len() >= MAX_CONCURRENT_CALLS {
+            abandoned.remove(0);
+        }
+        abandoned.push(Abandoned {
+            body: self.body.to_owned(),
+            at: Instant::now(),
+            exchange,
+        });
+    }
 }
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
@@ -115,6 +164,7 @@ impl QuoteHook {
                 url: url.to_owned(),
                 health: Health::new(BreakerSettings::default()),
                 failure: Mutex::new(None),
+                abandoned: Mutex::new(Vec::new()),
             })
         };
         target.get_or_insert_with(new).clone()
@@ -123,12 +173,12 @@ impl QuoteHook {
     /// Returns the rates for a cart, or `None` if the shop's tables take their place.
     pub(crate) async fn call(
         &self,
-        endpoint: &HookEndpoint,
+        endpoint: &Arc<HookEndpoint>,
         body: &str,
         cart: &Cart,
     ) -> Result<Option<Rates>, HookFailed> {
         let target = self.target(&endpoint.url);
-        let rates = self.exchange(endpoint, &target.health, body).await;
+        let rates = self.response(endpoint, &target, body).await;
         let rates = rates.and_then(|response| {
             Rates::parse(&response, cart)
                 .map_err(|why| Failure::Because(format!("invalid response: {why}")))
@@ -156,6 +206,29 @@ impl QuoteHook {
         };
         metrics::counter!(CALLS, "outcome" => outcome).increment(1);
         result
+    }
+
+    async fn response(
+        &self,
+        endpoint: &Arc<HookEndpoint>,
+        target: &Arc<Target>,
+        body: &str,
+    ) -> Result<Vec<u8>, Failure> {
+        let exchange = target.take_abandoned(body).unwrap_or_else(|| {
+            let hook = self.clone();
+            let endpoint = Arc::clone(endpoint);
+            let target = Arc::clone(target);
+            let body = body.to_owned();
+            tokio::spawn(async move { hook.exchange(&endpoint, &target.health, &body).await })
+        });
+        let mut waiting = Waiting {
+            target,
+            body,
+            exchange: None,
+        };
+        let response = waiting.exchange.insert(exchange).await;
+        drop(waiting.exchange.take());
+        response.unwrap_or_else(|error| Err(Failure::Because(error.to_string())))
     }
 
     async fn exchange(

@@ -5,7 +5,9 @@ use std::sync::{Arc, Mutex};
 use axum::{Json, Router, extract::State, routing::post};
 use http::{HeaderMap, StatusCode};
 use local_servers::{Postgres, free_port};
+use orders_api::{SESSION_TOKEN_HEADER, paths};
 use serde_json::{Value, json};
+use storefront_service::batch::{BATCH_PATH, Batch, Call};
 use storefront_tls::failover::REPORT_PATH;
 use storefront_token::Permission;
 use test_support::{Client, ServiceProcess, Shopper, eventually, until};
@@ -275,6 +277,20 @@ async fn a_silent_hook_opens_the_circuit_breaker_until_it_answers() {
     let (running, orders, hook) = start().await;
     let shopper = with_lamp(&orders).await;
     hook.will(Behavior::Silent);
+
+    // A page in another region sends its quote in a batch, and again when that was too slow.
+    set(&orders, json!({"timeout_ms": 2_000})).await;
+    let batch = Batch {
+        first: Call::get(paths::CART),
+        follow_ups: vec![Call::post(paths::QUOTE, &manhattan())],
+        token_header: SESSION_TOKEN_HEADER.to_owned(),
+    };
+    let replies = shopper.post(BATCH_PATH, json!(batch)).await.expect(200);
+    assert_eq!(replies.json()["follow_ups"], json!([null]));
+    let repeated = quote(&shopper, manhattan()).await;
+    assert_eq!(repeated["rates_source"], "fallback");
+    assert_eq!(hook.count(), 1);
+
     set(&orders, json!({"timeout_ms": 50})).await;
     assert_eq!(
         quote(&shopper, manhattan()).await["rates_source"],
