@@ -175,7 +175,8 @@ pub async fn run(
     let readiness = Readiness::new(&["catalog"]);
     let admission = AdmissionControl::new(&config.region, &config.protect)
         .of_shop(shop.sessions.clone(), shop.assistants.clone())
-        .with_front_ends(shop.front_ends.clone());
+        .with_front_ends(shop.front_ends.clone())
+        .with_connections(settings.clients.clone());
     let mut jobs = Jobs::new(&readiness);
     let others = [&config.accounts, &config.notifications, &config.catalog];
     jobs.start(

@@ -76,6 +76,7 @@ pub struct AdmissionControl {
     shop: Option<(Pseudonyms, Arc<Sessions>)>,
     assistants: Option<Arc<Assistants>>,
     front_ends: Option<Arc<FrontEnds>>,
+    connections: Option<Arc<Clients>>,
     client_limiter: Arc<ClientLimiter>,
     uploads: Arc<Clients>,
     /// Requests for pages that are in flight.
@@ -106,6 +107,7 @@ impl AdmissionControl {
             shop: None,
             assistants: None,
             front_ends: None,
+            connections: None,
             client_limiter: Arc::new(args.client_limiter()),
             uploads: Clients::new(args.trusted_proxies.clone(), args.max_uploads_per_client),
             readers: Clients::new(args.trusted_proxies.clone(), args.max_requests),
@@ -135,6 +137,15 @@ impl AdmissionControl {
         }
     }
 
+    /// Lifts the server's limit of connections for a caller with the server key.
+    #[must_use]
+    pub fn with_connections(self, connections: Arc<Clients>) -> Self {
+        Self {
+            connections: Some(connections),
+            ..self
+        }
+    }
+
     /// No service gets the key.
     fn take_key(&self, request: &mut Request) -> Result<(), Problem> {
         if let Some(front_ends) = &self.front_ends
@@ -142,6 +153,11 @@ impl AdmissionControl {
         {
             front_ends.check_key(key.as_bytes())?;
             request.extensions_mut().insert(FromFrontEnd);
+            if let Some(connections) = &self.connections
+                && let Some(peer) = request.extensions().get::<Peer>()
+            {
+                connections.exempt(peer.address.ip());
+            }
         }
         Ok(())
     }

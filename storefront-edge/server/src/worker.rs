@@ -13,7 +13,7 @@ use std::{
         Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicUsize, Ordering},
     },
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use hyper::server::conn::http1::Builder as Http1;
@@ -331,6 +331,12 @@ fn has_too_many(own: usize, least: usize) -> bool {
     own > least + least / 64
 }
 
+/// A front end renews its exemption with each request that is not a cache hit.
+const EXEMPTION: Duration = Duration::from_secs(10 * 60);
+
+/// A serverless front end has many addresses, but few connections from each.
+const MAX_EXEMPT: usize = 1_024;
+
 /// Counts the open connections or the uploads of each client, so that one client cannot take all of
 /// them. Shared by all threads.
 #[derive(Debug)]
@@ -340,6 +346,8 @@ pub struct Clients {
     max: usize,
     /// Connections or uploads by client: an IPv4 address or an IPv6 /56.
     open: Mutex<HashMap<u128, usize>>,
+    /// When each client last got its exemption.
+    exempted: Mutex<HashMap<u128, Instant>>,
 }
 
 impl Clients {
@@ -348,7 +356,29 @@ impl Clients {
             proxies,
             max,
             open: Mutex::default(),
+            exempted: Mutex::default(),
         })
+    }
+
+    /// Lifts the limit for some minutes, for a client that has proved to serve many shoppers. A new
+    /// connection has sent no request yet, so only its address can tell.
+    pub fn exempt(&self, address: IpAddr) {
+        let mut exempted = self.exempted();
+        if exempted.len() >= MAX_EXEMPT
+            && let Some((&oldest, _)) = exempted.iter().min_by_key(|(_, at)| **at)
+        {
+            exempted.remove(&oldest);
+        }
+        exempted.insert(client_address::number(address), Instant::now());
+    }
+
+    fn is_exempt(&self, client: u128) -> bool {
+        let at = self.exempted().get(&client).copied();
+        at.is_some_and(|at| at.elapsed() < EXEMPTION)
+    }
+
+    fn exempted(&self) -> MutexGuard<'_, HashMap<u128, Instant>> {
+        self.exempted.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     fn open(&self) -> MutexGuard<'_, HashMap<u128, usize>> {
@@ -367,7 +397,7 @@ impl Clients {
         let client = client_address::number(address);
         let mut open = self.open();
         let count = open.get(&client).copied().unwrap_or_default();
-        if count >= max && !is_proxy {
+        if count >= max && !is_proxy && !self.is_exempt(client) {
             return None;
         }
         open.insert(client, count + 1);
@@ -409,6 +439,17 @@ mod tests {
                 && !has_too_many(32, 32)
         );
         assert!(!has_too_many(50_500, 50_000) && has_too_many(51_000, 50_000));
+    }
+
+    #[test]
+    fn an_exempt_client_has_no_limit_and_is_no_proxy() {
+        let clients = Clients::new(Vec::new(), 0);
+        let address = |number: u32| IpAddr::from(number.to_be_bytes());
+        clients.exempt(address(1));
+        assert!(clients.count(address(1)).is_some_and(|one| !one.is_proxy));
+        assert!(clients.count(address(2)).is_none());
+        (2..2_000).for_each(|number| clients.exempt(address(number)));
+        assert_eq!(clients.exempted().len(), MAX_EXEMPT);
     }
 
     #[test]
