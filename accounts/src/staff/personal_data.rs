@@ -372,7 +372,7 @@ pub(crate) async fn export_by_contact(
 ///
 /// The other services delete their data within minutes, and keep what tax law requires. Open orders
 /// keep their contact until they are closed. No import restores the contact. Safe to repeat.
-#[utoipa::path(post, tag = "customers", path = admin::ERASURES, request_body = ByContact, extensions(("x-permission" = json!("erase")), ("x-conventions" = json!([]))),
+#[utoipa::path(post, tag = "customers", path = admin::ERASURES, request_body = ByContact, extensions(("x-permission" = json!("erase")), ("x-conventions" = json!(["idempotency", "resumable"]))),
     responses((status = 204)))]
 pub(crate) async fn erase_by_contact(
     State(accounts): State<Arc<Accounts>>,

@@ -35,9 +35,10 @@ async fn an_unverified_phone_number_and_its_account_are_erased_apart() {
         .await
         .expect(204);
     assert_eq!(ada.read("/v1/me").await["phone_number"], json!(null));
-    erase(Permission::Erase, " Bo@Example.org")
-        .await
-        .expect(204);
+    for _ in 0..2 {
+        let erasure = erase(Permission::Erase, " Bo@Example.org");
+        erasure.key("once").await.expect(204);
+    }
     bo.get("/v1/me").await.expect(401);
 
     // An earlier release would take such a task for one of `notifications`, so it is never due for it.

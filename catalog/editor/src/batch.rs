@@ -66,7 +66,7 @@ pub struct ProductOutcome {
 
 /// Changes each product on its own. If some are refused, the others are changed, and `outcomes` of
 /// the problem says what happened to each.
-#[utoipa::path(post, path = paths::BATCH, request_body = Batch, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true)), ("x-conventions" = json!([]))),
+#[utoipa::path(post, path = paths::BATCH, request_body = Batch, extensions(("x-permission" = json!("products")), ("x-seller" = json!(true)), ("x-conventions" = json!(["idempotency", "resumable"]))),
     responses((status = 200, body = ProductOutcomes, description = "All products are changed"), (status = 409, body = Problem, description = "Some products are not changed. The first refusal decides the status"), (status = 404, body = Problem)))]
 pub(crate) async fn batch(
     State(pool): State<Pool>,

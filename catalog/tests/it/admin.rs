@@ -281,6 +281,17 @@ async fn many_products_are_changed_at_once_and_each_refusal_has_a_reason() {
     assert_eq!(problem["detail"], json!(reason));
     assert_eq!(problem["outcomes"][1]["status"], json!(200));
     sells(&server, "desk-lamp", Some(900)).await;
+
+    let keyed = |action: &str| {
+        let body =
+            json!({"action": action, "items": [{"id": gift["id"]}], "values": {"tags": ["sale"]}});
+        staff.post("products/batch", body).key("once")
+    };
+    keyed("untag").await.expect(200);
+    batch("tag", &["sale"]).await.expect(200);
+    keyed("untag").await.expect(200);
+    assert_eq!(staff.read(&path_of(&gift)).await["tags"], tagged["tags"]);
+    keyed("archive").await.expect(422);
 }
 
 #[tokio::test]

@@ -132,7 +132,10 @@ impl Layer {
     ) -> Result<Response, ProblemResponse> {
         let response = if rule.conventions.contains(&Convention::Idempotency) {
             let replays = &self.settings.replays;
-            replays.run(rule.has_body, request, next).await?
+            let is_resumable = rule.conventions.contains(&Convention::Resumable);
+            replays
+                .run(rule.has_body, is_resumable, request, next)
+                .await?
         } else if rule.conventions.contains(&Convention::Paging) {
             paging::run(request, next).await?
         } else if let Some(write_back) = &rule.write_back {

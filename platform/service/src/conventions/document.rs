@@ -22,6 +22,9 @@ const EXTENSION: &str = "x-conventions";
 #[serde(rename_all = "lowercase")]
 pub(super) enum Convention {
     Idempotency,
+    /// Beside `Idempotency`, for a handler whose repetition finishes interrupted work. Only an
+    /// operation itself can declare it.
+    Resumable,
     Paging,
     Version,
 }
@@ -50,6 +53,7 @@ impl Convention {
                     && !declares("Idempotency-Key")
                     && !declares("If-Match")
             }
+            Self::Resumable => false,
             // Whoever wrote back a page of a list that `PUT` replaces would lose the rest.
             Self::Paging => {
                 method == "get"

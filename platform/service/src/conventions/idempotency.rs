@@ -77,6 +77,7 @@ impl Replays {
     pub(super) async fn run(
         &self,
         has_body: bool,
+        is_resumable: bool,
         request: Request,
         next: Next,
     ) -> Result<Response, ProblemResponse> {
@@ -112,7 +113,13 @@ impl Replays {
             }
         }
 
-        let response = attempt.run(next.run(request)).await;
+        let handler = next.run(request);
+        // Outside the attempt, no commit is noted, so a retry after a failure runs the handler again.
+        let response = if is_resumable {
+            handler.await
+        } else {
+            attempt.run(handler).await
+        };
         if response.status().is_client_error() {
             if let Err(error) = claim.forget().await {
                 tracing::warn!(%error, "cannot free the idempotency key of a refused request");

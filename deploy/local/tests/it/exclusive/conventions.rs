@@ -23,7 +23,7 @@ const DOCUMENTS: [&str; 5] = [
 ];
 
 /// The `POST` routes without a key and without `If-Match`, by a part of their paths.
-const WITHOUT_KEY: [(&str, &str); 5] = [
+const WITHOUT_KEY: [(&str, &str); 4] = [
     (
         "it only reads",
         "/preview /admin/v1/quotes /products/names /checkout/quote /orders/find",
@@ -35,10 +35,6 @@ const WITHOUT_KEY: [(&str, &str); 5] = [
     (
         "a repetition sets the same state",
         "/cart/update /cart/remove /cart/coupons /v1/orders/{id}/cancel /v1/orders/{id}/push",
-    ),
-    (
-        "a repetition finishes the work",
-        "/erasures /products/batch",
     ),
     (
         "it counts once for each person",
