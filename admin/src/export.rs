@@ -9,9 +9,10 @@ use axum::{
 };
 use http::{HeaderMap, StatusCode, header};
 use orders_api::redacted::OrderSummary;
+use serde::Deserialize;
 use storefront_service::{Context, missing_permission};
 use storefront_token::Permission;
-use storefront_types::{CallContext, Page, Problem, ProblemType};
+use storefront_types::{CallContext, OwnFields, Page, Problem, ProblemType};
 use texts::{
     spreadsheet::{self, Dialect},
     zone::Zone,
@@ -25,7 +26,7 @@ use crate::{
 /// A file has at most this many orders. Larger shops choose a period.
 const MAX_PAGES: usize = 250;
 
-const COLUMNS: [&str; 9] = [
+const COLUMNS: [&str; 11] = [
     "Order",
     "Placed",
     "Status",
@@ -35,7 +36,17 @@ const COLUMNS: [&str; 9] = [
     "First item",
     "Total",
     "Currency",
+    "External ID",
+    "Metadata",
 ];
+
+#[derive(Deserialize)]
+struct ListedOrder {
+    #[serde(flatten)]
+    summary: OrderSummary,
+    #[serde(flatten)]
+    own_fields: OwnFields,
+}
 
 /// The language of the colleague's browser. Their spreadsheet most likely has the same.
 pub(crate) fn language(headers: &HeaderMap) -> &str {
@@ -86,7 +97,9 @@ pub(crate) fn file(written: csv::Result<()>, sheet: csv::Writer<Vec<u8>>, name: 
     (headers, file).into_response()
 }
 
-fn row(order: &OrderSummary, dialect: Dialect, zone: &Zone) -> [String; 9] {
+fn row(listed: &ListedOrder, dialect: Dialect, zone: &Zone) -> [String; 11] {
+    let order = &listed.summary;
+    let [external_id, metadata] = listed.own_fields.cells();
     let total = order.total;
     [
         spreadsheet::text(&order.number),
@@ -100,6 +113,8 @@ fn row(order: &OrderSummary, dialect: Dialect, zone: &Zone) -> [String; 9] {
         total
             .map(|total| total.currency().to_string())
             .unwrap_or_default(),
+        spreadsheet::text(&external_id),
+        spreadsheet::text(&metadata),
     ]
 }
 
@@ -135,7 +150,7 @@ pub(crate) async fn orders(
                 &serde_json::to_value(problem).unwrap_or_default(),
             );
         }
-        let page: Page<OrderSummary> = match reader
+        let page: Page<ListedOrder> = match reader
             .read(&format!("orders?{query}&limit=200{cursor}"))
             .await
         {
@@ -160,11 +175,12 @@ mod tests {
 
     use super::*;
 
-    fn order() -> OrderSummary {
+    fn order() -> ListedOrder {
         let order = json!({
             "id": uuid::Uuid::now_v7(),
             "number": "7KQ2M-4XD9R", "status": "paid", "name": "=HYPERLINK(1)", "city": "", "title": "",
             "units": 2, "placed_at": "2026-12-22T20:11:29.946Z", "total": {"amount": 1990, "currency": "EUR"},
+            "external_id": "=SO-1", "metadata": {"wave": "7"},
         });
         serde_json::from_value(order).unwrap()
     }
@@ -175,6 +191,8 @@ mod tests {
         assert_eq!(row[3].as_str(), "'=HYPERLINK(1)");
         assert_eq!(row[5].as_str(), "2");
         assert_eq!(row[7].as_str(), "19.90");
+        assert_eq!(row[9].as_str(), "'=SO-1");
+        assert_eq!(row[10].as_str(), r#"{"wave":"7"}"#);
     }
 
     #[test]

@@ -13,7 +13,7 @@ pub use chunks::{FeedState, routes};
 pub(crate) use language::Language;
 pub(crate) use prices::Prices;
 use sqlx::types::time::OffsetDateTime;
-use storefront_types::{Currency, Money};
+use storefront_types::{Currency, Money, OwnFields};
 use texts::{gtin, html::plain};
 use url::Url;
 
@@ -215,7 +215,7 @@ impl<W: Write> Writer<W> {
 
 impl<W: Write> ProductWriter for Writer<W> {
     /// Writes an item for each variant on sale.
-    fn add(&mut self, product: &ProductRecord, stock: Option<&Stock>) -> anyhow::Result<()> {
+    fn add(&mut self, product: &ProductRecord, _: &OwnFields, stock: Option<&Stock>) -> anyhow::Result<()> {
         if product.state != ProductState::Published {
             return Ok(());
         }

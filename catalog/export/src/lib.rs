@@ -20,7 +20,7 @@ use inventory_api::InventoryClient;
 use sqlx::{Row, types::Json};
 use storefront_service::{background_context, command_output, database::DatabaseArgs};
 use storefront_tls::InventoryTlsArgs;
-use storefront_types::{Currency, Money, Sku};
+use storefront_types::{Currency, Money, OwnFields, Sku};
 use texts::{spreadsheet, spreadsheet::Dialect};
 
 /// SKUs of one page of the stock.
@@ -113,7 +113,9 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
         out.write_all(spreadsheet::MARK)?;
     }
     let products = format!(
-        "select content from product where not is_test and ($1::text is null or owner = $1) and (not $2 or {}) order by number",
+        "select content, (select jsonb_build_object('external_id', external_id, 'metadata', metadata)
+             from product_own_fields where product_id = product.id) as own_fields
+         from product where not is_test and ($1::text is null or owner = $1) and (not $2 or {}) order by number",
         google::IS_OFFERED
     );
     let mut products = sqlx::query(sqlx::AssertSqlSafe(products))
@@ -139,7 +141,9 @@ pub async fn run(args: ExportArgs) -> anyhow::Result<u8> {
     };
     while let Some(row) = products.try_next().await.map_err(database::query_failed)? {
         let Json(product): Json<ProductRecord> = row.try_get("content")?;
-        writer.add(&product, stock.as_ref())?;
+        let own_fields: Option<Json<OwnFields>> = row.try_get("own_fields")?;
+        let own_fields = own_fields.map(|Json(fields)| fields).unwrap_or_default();
+        writer.add(&product, &own_fields, stock.as_ref())?;
     }
     writer.finish()?;
     Ok(0)
@@ -162,7 +166,7 @@ fn sheet_of_seller<'a>(
         writer.add_header()?;
     }
     for product in products {
-        writer.add(product, None)?;
+        writer.add(product, &OwnFields::default(), None)?;
     }
     writer.finish()?;
     drop(writer);
@@ -171,7 +175,7 @@ fn sheet_of_seller<'a>(
 
 /// Writes one format.
 trait ProductWriter {
-    fn add(&mut self, product: &ProductRecord, stock: Option<&Stock>) -> anyhow::Result<()>;
+    fn add(&mut self, product: &ProductRecord, own_fields: &OwnFields, stock: Option<&Stock>) -> anyhow::Result<()>;
     fn finish(&mut self) -> anyhow::Result<()>;
 }
 

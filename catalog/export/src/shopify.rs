@@ -5,7 +5,7 @@ use std::io::Write;
 use catalog_api::{ContentsUnit, Image, ProductState, Supply, TAX_EXEMPT};
 use catalog_import::{MoreFields, written_list};
 use catalog_products::record::{ProductRecord, VariantRecord};
-use storefront_types::{Currency, Money, SellerId};
+use storefront_types::{Currency, Money, OwnFields, SellerId};
 use texts::{spreadsheet, spreadsheet::Dialect};
 
 use crate::{ProductWriter, Stock, decimal};
@@ -57,6 +57,9 @@ const MORE_FIELDS: [&str; 1] = ["More Fields"];
 
 const SEO: [&str; 2] = ["SEO Title", "SEO Description"];
 
+/// For other programs. An import leaves these fields as they are, and sellers get none.
+const OWN_FIELDS: [&str; 2] = ["External ID", "Metadata"];
+
 pub(crate) struct Writer<W: Write> {
     csv: csv::Writer<W>,
     /// An import takes it for prices without a currency, so the file names only the others.
@@ -86,13 +89,15 @@ impl<W: Write> Writer<W> {
 
     pub(crate) fn add_header(&mut self) -> csv::Result<()> {
         let more = MORE_FIELDS.iter().filter(|_| !self.is_for_seller);
-        self.csv.write_record(HEADER.iter().chain(more).chain(&SEO))
+        let own = OWN_FIELDS.iter().filter(|_| !self.is_for_seller);
+        let columns = HEADER.iter().chain(more).chain(&SEO).chain(own);
+        self.csv.write_record(columns)
     }
 }
 
 impl<W: Write> ProductWriter for Writer<W> {
     /// Writes a row for each variant and for each further image.
-    fn add(&mut self, product: &ProductRecord, stock: Option<&Stock>) -> anyhow::Result<()> {
+    fn add(&mut self, product: &ProductRecord, own_fields: &OwnFields, stock: Option<&Stock>) -> anyhow::Result<()> {
         for nth in 0..product.variants.len().max(product.images.len()).max(1) {
             let mut row = vec![product.handle.clone()];
             row.extend(if nth == 0 {
@@ -142,6 +147,10 @@ impl<W: Write> ProductWriter for Writer<W> {
             }
             let seo = [&product.seo_title, &product.seo_description];
             row.extend(seo.map(|text| text.clone().filter(|_| nth == 0).unwrap_or_default()));
+            if !self.is_for_seller {
+                let cells = (nth == 0).then(|| own_fields.cells());
+                row.extend(cells.unwrap_or_default());
+            }
             // Any CSV file may be opened in a spreadsheet, which would run a text such as `=1+1`.
             let cells = row.iter().map(|cell| spreadsheet::text(cell));
             self.csv.write_record(cells)?;

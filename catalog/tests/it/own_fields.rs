@@ -71,6 +71,8 @@ async fn own_fields_are_unique_private_and_kept() {
     let exported = folder.path().join("export.csv");
     export(&database, &exported, "shopify");
     let exported = std::fs::read_to_string(exported).unwrap();
+    let cells = r#",ERP-1,"{""bin"":""secret""}""#;
+    assert!(exported.contains(cells), "{exported}");
     import(&database, &exported.replace("Desk lamp", "Floor lamp"), &[]);
     let listed = &staff.read("products?q=floor").await["items"][0];
     assert_eq!(listed["external_id"], "ERP-1", "{listed}");

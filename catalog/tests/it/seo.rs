@@ -52,8 +52,8 @@ async fn the_texts_are_imported_edited_served_and_exported() {
     let copy = folder.path().join("copy.csv");
     export(&other, &copy, "shopify");
     let copy = std::fs::read_to_string(copy).unwrap();
-    assert!(copy.contains(",Desk lamp,Made by hand\n"), "{copy}");
-    assert!(copy.contains(",'=Rug,Soft\n"), "{copy}");
+    assert!(copy.contains(",Desk lamp,Made by hand,,\n"), "{copy}");
+    assert!(copy.contains(",'=Rug,Soft,,\n"), "{copy}");
 
     // An empty cell removes a text, and so does an empty field.
     import(&database, &file(",Made by hand"), &[]);

@@ -41,6 +41,16 @@ impl OwnFields {
         self.external_id.is_none() && self.metadata.is_empty()
     }
 
+    /// The id, and the metadata as JSON, for an export. Absent ones are empty.
+    pub fn cells(&self) -> [String; 2] {
+        let metadata = if self.metadata.is_empty() {
+            String::new()
+        } else {
+            serde_json::to_string(&self.metadata).unwrap_or_default()
+        };
+        [self.external_id.clone().unwrap_or_default(), metadata]
+    }
+
     /// Checks an id in a body or in a filter.
     pub fn external_id_error(id: &str) -> Option<FieldError> {
         let reason = || messages::invalid_line(MAX_EXTERNAL_ID);

@@ -13,7 +13,7 @@ use serde::Deserialize;
 use sqlx::{AssertSqlSafe, types::Json};
 use storefront_service::database::Pool;
 use storefront_service::{ProblemResponse, StrictQuery};
-use storefront_types::ProblemType;
+use storefront_types::{OwnFields, ProblemType};
 use utoipa_axum::router::OpenApiRouter;
 
 use super::{IS_OFFERED, Language, Prices, Writer};
@@ -93,7 +93,7 @@ fn write(
         writer.out.clear();
     }
     for (nth, (number, Json(product))) in products.iter().enumerate() {
-        writer.add(product, stock_of(catalog, product).as_ref())?;
+        writer.add(product, &OwnFields::default(), stock_of(catalog, product).as_ref())?;
         if nth + 1 == usize::from(MAX_PRODUCTS) || writer.out.len() >= FULL_BYTES {
             return Ok((writer.out, Some(*number)));
         }
