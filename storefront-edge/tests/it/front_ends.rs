@@ -8,7 +8,7 @@ use catalog_api::{FrontEndSettings, paths};
 use http::{Method, StatusCode};
 use serde_json::json;
 use storefront_types::{Problem, ProblemType};
-use test_support::{Page, Request, until};
+use test_support::{Client, Page, Request, until};
 
 use crate::{
     scripted::{Asked, Edge, Scripted, catalog, is_hit, plain},
@@ -169,7 +169,12 @@ async fn a_page_of_a_listed_origin_starts_a_session_in_chromium() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn with_the_key_each_shopper_has_their_own_limits() {
-    let direct = ["--max-guesses-per-address", "4"];
+    let direct = [
+        "--max-guesses-per-address",
+        "4",
+        "--max-connections-per-client",
+        "8",
+    ];
     let behind_proxy = [&direct[..], &["--trusted-proxies", "127.0.0.1"]].concat();
     // A proxy of the shop appends the address of the front end.
     for (flags, appended) in [(&direct[..], ""), (&behind_proxy[..], ", 198.51.100.1")] {
@@ -189,6 +194,13 @@ async fn with_the_key_each_shopper_has_their_own_limits() {
         }
         keyed(11, COUPONS).await.expect(429);
         from(13, COUPONS).await.expect(429);
+
+        // Each client keeps a connection of its own.
+        let clients = [(); 12].map(|()| Client::new(&shop.edge.base));
+        for client in &clients {
+            let asked = client.get("/v1/shop").header("front-end-key", KEY);
+            asked.await.expect(200);
+        }
 
         // The services count unpaid orders and messages by this name.
         for path in ["/v1/orders/checkout", "/v1/sign-in/start"] {
