@@ -215,7 +215,12 @@ impl<W: Write> Writer<W> {
 
 impl<W: Write> ProductWriter for Writer<W> {
     /// Writes an item for each variant on sale.
-    fn add(&mut self, product: &ProductRecord, _: &OwnFields, stock: Option<&Stock>) -> anyhow::Result<()> {
+    fn add(
+        &mut self,
+        product: &ProductRecord,
+        _: &OwnFields,
+        stock: Option<&Stock>,
+    ) -> anyhow::Result<()> {
         if product.state != ProductState::Published {
             return Ok(());
         }

@@ -175,7 +175,12 @@ fn sheet_of_seller<'a>(
 
 /// Writes one format.
 trait ProductWriter {
-    fn add(&mut self, product: &ProductRecord, own_fields: &OwnFields, stock: Option<&Stock>) -> anyhow::Result<()>;
+    fn add(
+        &mut self,
+        product: &ProductRecord,
+        own_fields: &OwnFields,
+        stock: Option<&Stock>,
+    ) -> anyhow::Result<()>;
     fn finish(&mut self) -> anyhow::Result<()>;
 }
 

@@ -97,7 +97,12 @@ impl<W: Write> Writer<W> {
 
 impl<W: Write> ProductWriter for Writer<W> {
     /// Writes a row for each variant and for each further image.
-    fn add(&mut self, product: &ProductRecord, own_fields: &OwnFields, stock: Option<&Stock>) -> anyhow::Result<()> {
+    fn add(
+        &mut self,
+        product: &ProductRecord,
+        own_fields: &OwnFields,
+        stock: Option<&Stock>,
+    ) -> anyhow::Result<()> {
         for nth in 0..product.variants.len().max(product.images.len()).max(1) {
             let mut row = vec![product.handle.clone()];
             row.extend(if nth == 0 {

@@ -93,7 +93,11 @@ fn write(
         writer.out.clear();
     }
     for (nth, (number, Json(product))) in products.iter().enumerate() {
-        writer.add(product, &OwnFields::default(), stock_of(catalog, product).as_ref())?;
+        writer.add(
+            product,
+            &OwnFields::default(),
+            stock_of(catalog, product).as_ref(),
+        )?;
         if nth + 1 == usize::from(MAX_PRODUCTS) || writer.out.len() >= FULL_BYTES {
             return Ok((writer.out, Some(*number)));
         }

@@ -68,6 +68,8 @@ const CORRECTIONS: &[(&str, &[&str], &str)] = &[
             ".locations has the narrower maxItems 256",
             ".ttl_ms has the narrower maximum 86400000",
             ".ttl_ms has the narrower minimum 1000",
+            r#"/v1/stock "limit" has the narrower maximum 200"#,
+            r#"/v1/stock "limit" has the narrower minimum 1"#,
         ],
         "the inventory refuses other values",
     ),
