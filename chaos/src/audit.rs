@@ -12,7 +12,7 @@ mod verdicts;
 use std::{collections::BTreeMap, path::PathBuf, pin::pin, time::Duration};
 
 use anyhow::Context;
-use deploy_api::{ProcessKind, Topology};
+use deploy_api::Topology;
 use futures_util::{TryStreamExt, future::ready};
 use indicatif::ProgressBar;
 use inventory_api::{Consistency, InventoryClient};
@@ -113,7 +113,7 @@ pub async fn read_sale_of(
 
 /// The test payment provider of a topology. It accepts every test key.
 pub fn sandbox(topology: &Topology, window: Duration) -> anyhow::Result<Option<Provider>> {
-    let Some(address) = topology.http_of(ProcessKind::Payments).pop() else {
+    let Some(address) = topology.sandbox() else {
         return Ok(None);
     };
     let statement = Statement::open(Some(&format!("http://{address}")), "sk_test_audit")?;

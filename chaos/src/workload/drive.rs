@@ -286,7 +286,7 @@ async fn open_shop(
             offers,
             sale,
             assistant: assistant.ok(),
-            provider: topology.http_of(ProcessKind::Payments).pop(),
+            provider: topology.sandbox(),
             mailbox: topology.http_of(ProcessKind::Mailbox).pop(),
             codes,
             to_ship: Default::default(),

@@ -168,7 +168,7 @@ impl Journeys {
         edge: &Process,
         passed: &mut Vec<Step>,
     ) -> anyhow::Result<()> {
-        let has_provider = running(topology, ProcessKind::Payments).next().is_some();
+        let has_provider = topology.sandbox().is_some();
         let mut customer = Customer::new(&self.http, &edge.http, has_provider);
         step(passed, "browse", customer.browse(&self.offer)).await?;
         if let Some(mailbox) = running(topology, ProcessKind::Mailbox).next() {

@@ -24,6 +24,9 @@ pub use process::{children, cpu_time, started};
 /// them.
 pub const NO_REGION: &str = "everywhere";
 
+/// In the data directory of a shop whose settings name a payment sandbox. Has its `host:port`.
+pub const SANDBOX_FILE: &str = "sandbox-address";
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topology {
     pub name: String,
@@ -192,6 +195,15 @@ impl Topology {
         Some(match lost.zip(running.last()) {
             Some((lost, other)) => url.replace(&lost.http, &other.http),
             None => url.clone(),
+        })
+    }
+
+    /// `host:port` of the payment sandbox: one of the processes, or the one that the settings name.
+    pub fn sandbox(&self) -> Option<String> {
+        self.http_of(ProcessKind::Payments).pop().or_else(|| {
+            let mut processes = self.processes.iter();
+            let node = processes.find(|process| process.kind == ProcessKind::Inventory)?;
+            std::fs::read_to_string(node.data_dir.as_ref()?.with_file_name(SANDBOX_FILE)).ok()
         })
     }
 

@@ -3,9 +3,12 @@
 use std::process::Command;
 
 use anyhow::{Context, ensure};
-use deploy_api::{ProcessKind, Topology, installation::launcher};
+use deploy_api::{ProcessKind, SANDBOX_FILE, Topology, installation::launcher};
 
-use crate::{backup, build::Programs, settings::Settings, supervisor::Supervisor};
+use crate::{
+    backup, build::Programs, secrets::write_private, settings::Settings, supervisor::Supervisor,
+    topology_dir,
+};
 
 /// Runs `orders payment-provider`, and returns what it prints.
 fn run(action: &str, topology: &Topology, programs: &Programs) -> anyhow::Result<String> {
@@ -38,6 +41,16 @@ pub(crate) fn check(
         settings.path.display(),
         launcher()
     );
+    Ok(())
+}
+
+/// Tells drills where to pay, because a sandbox asks for the payments of test orders too.
+pub(crate) fn publish_sandbox(supervisor: &Supervisor, settings: &Settings) -> anyhow::Result<()> {
+    let file = supervisor.dir().data_of(SANDBOX_FILE);
+    match settings.stripe.as_ref().and_then(|stripe| stripe.sandbox()) {
+        Some(url) => write_private(&file, url.trim_start_matches("http://").as_bytes())?,
+        None => topology_dir::remove(&file)?,
+    }
     Ok(())
 }
 

@@ -242,7 +242,10 @@ fn supervise(
     let supervisor = Supervisor::open_shop(up.dir()?, spec, programs)?;
     let settings = spec.settings.clone();
     match &settings {
-        Some(settings) => say(format_args!("The shop is open: {}", settings.shop.url)),
+        Some(settings) => {
+            supervisor.or_stop(payment_provider::publish_sandbox(&supervisor, settings))?;
+            say(format_args!("The shop is open: {}", settings.shop.url));
+        }
         None => {
             supervisor.or_stop(payment_provider::remove_sandbox(&supervisor))?;
             supervisor.or_stop(seed::seed(&supervisor, &up.seed_catalog, seed::DEMO_SHOP))?;
