@@ -34,6 +34,7 @@ pub use merge::{merge, runs};
 pub use no_lost_ack::{NO_LOST_ACK, no_lost_ack};
 pub use no_oversell::{NO_OVERSELL, no_oversell};
 pub use orders::{OrderRecord, ReservationSummary, compare, lines};
+pub(crate) use recovered::downtime;
 pub use recovered::{Observed, RECOVERED, RecoveryLimits, recovered};
 pub use shelf::{SHELF, shelf};
 pub use sold_out::{SOLD_OUT, sold_out};

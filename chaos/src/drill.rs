@@ -8,6 +8,7 @@ mod orchestrator;
 mod probes;
 mod record;
 mod repeat;
+mod resources;
 mod run;
 mod run_lock;
 mod steady;

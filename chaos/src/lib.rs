@@ -16,6 +16,7 @@ pub mod report;
 pub mod run;
 mod shell;
 pub mod site;
+mod usage;
 mod verdict;
 pub mod workload;
 

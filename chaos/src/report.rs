@@ -2,6 +2,7 @@
 
 mod chart;
 mod diff;
+pub(crate) mod downtime;
 mod figures;
 mod html;
 mod junit;

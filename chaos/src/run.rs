@@ -42,6 +42,9 @@ pub struct Run {
     pub objective_ppm: u64,
     #[serde(default)]
     pub recovery: Option<Recovery>,
+    /// Only for a shuffled schedule.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub downtime: Vec<Downtime>,
     /// Acknowledged operations that were lost.
     #[serde(default)]
     pub rpo_ops: u64,
@@ -237,6 +240,20 @@ impl Outage {
     pub fn length_ms(&self) -> u64 {
         self.to_ms - self.from_ms
     }
+}
+
+/// The time without checkouts that the worst fault of a kind has caused.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Downtime {
+    /// The fault and its target, as the experiment names them.
+    pub kind: String,
+    pub faults: u64,
+    /// The region whose shoppers waited longest, at any edge.
+    pub region: String,
+    pub region_ms: u64,
+    /// No shopper of any region got a response.
+    pub shop_ms: u64,
 }
 
 /// The verdict of a run.

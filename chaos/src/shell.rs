@@ -24,6 +24,11 @@ const GRACE: Duration = Duration::from_secs(2);
 /// Lines of a command's output in an error message.
 const QUOTED_LINES: usize = 3;
 
+/// The command that starts a shell on this machine.
+pub(crate) fn local() -> String {
+    "sh".to_owned()
+}
+
 /// Returns the standard output of a command that must succeed.
 pub(crate) async fn output(command: &str, vars: &Vars, limit: Duration) -> anyhow::Result<String> {
     // `timeout` also ends the command's children, and does so even if this program is killed.

@@ -1,11 +1,11 @@
 //! Recovery in time: how long checkouts failed, and how soon they worked again after each fault.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, ops::Range};
 
 use super::recovery_phases;
 use crate::{
     history::{Checkout, Out, ShopLine},
-    run::{Fault, LeaderTerm, Outage, Recovered, Recovery, Replicas, Sample},
+    run::{Downtime, Fault, LeaderTerm, Outage, Recovered, Recovery, Replicas, Sample},
     verdict::{Outcome, Verdict, Violation},
 };
 
@@ -369,6 +369,72 @@ fn after(fault: &Fault, seen: &Observed<'_>) -> Recovered {
 /// this. The limit `max_unavailable` of the drills judges shorter ones, for example when the
 /// processes of a region start again.
 const PAUSE_MS: u64 = 2_000;
+
+/// The time without checkouts for each kind of fault. `kinds` has one for each fault. A fault
+/// accounts for everything until the next one begins, so its healing counts too.
+pub(crate) fn downtime(shop: &[ShopLine], faults: &[Fault], kinds: &[String]) -> Vec<Downtime> {
+    let seen = Observed {
+        shop,
+        samples: &[],
+        faults,
+        leader_terms: &[],
+        replicas: &[],
+        steady_ms: None,
+        ended_early: false,
+    };
+    let of_homes = times(&seen, |checkout| &checkout.home);
+    let all = times(&seen, |_| "").remove("").unwrap_or_default();
+    let asked_ms = asked_until(shop);
+    let mut of_kinds: BTreeMap<&str, Downtime> = BTreeMap::new();
+    for (fault, kind) in faults.iter().zip(kinds) {
+        let period = fault.from_ms..next(fault, faults).min(asked_ms);
+        let worst = of_kinds.entry(kind.as_str()).or_insert_with(|| Downtime {
+            kind: kind.clone(),
+            ..Downtime::default()
+        });
+        worst.faults += 1;
+        worst.shop_ms = worst.shop_ms.max(without_checkouts(&all, &period));
+        for (region, of_home) in &of_homes {
+            let region_ms = without_checkouts(of_home, &period);
+            if region_ms > worst.region_ms {
+                worst.region_ms = region_ms;
+                worst.region.clone_from(region);
+            }
+        }
+    }
+    of_kinds.into_values().collect()
+}
+
+/// The sum of the pauses over `PAUSE_MS` in which a shopper waited and no checkout got a response.
+/// Without one, the longest pause: a sum of short ones would count the latency of each checkout.
+fn without_checkouts(times: &Times, period: &Range<u64>) -> u64 {
+    let mut moments = vec![period.start];
+    moments.extend(
+        times
+            .answered
+            .iter()
+            .copied()
+            .filter(|at| period.contains(at)),
+    );
+    moments.push(period.end.max(period.start));
+    let mut gaps = Vec::from_iter(moments.windows(2).map(|pair| (pair[0], pair[1])));
+    gaps.sort_by_key(|(from, to)| std::cmp::Reverse(to - from));
+    let mut longest: u64 = 0;
+    let mut sum: u64 = 0;
+    for (from, to) in gaps {
+        if to - from <= longest.min(PAUSE_MS) {
+            break;
+        }
+        let pause = times
+            .waiting_since(from, to)
+            .map_or(0, |asked| to - asked.max(from));
+        longest = longest.max(pause);
+        if pause > PAUSE_MS {
+            sum += pause;
+        }
+    }
+    sum.max(longest)
+}
 
 /// Returns the time from the fault until enough shoppers get responses again. The outage is the
 /// longest gap between two responses during the fault in which a shopper waited. It counts only if

@@ -515,3 +515,44 @@ fn a_second_outage_counts_although_the_first_one_was_longer() {
         [Some(2_400), Some(1_900)]
     );
 }
+
+#[test]
+fn downtime_adds_up_long_pauses_and_keeps_the_worst_fault_of_a_kind() {
+    // The shoppers of `us` get a response every 100 ms, except in these pauses.
+    let of_us = [
+        (11_000, 14_000),
+        (16_000, 18_500),
+        (21_000, 21_700),
+        (31_000, 35_000),
+    ];
+    let mut lines = Vec::new();
+    for (home, pauses) in [("us", &of_us[..]), ("eu", &of_us[..1])] {
+        let is_served = |ms: &u64| pauses.iter().all(|(from, to)| ms <= from || ms >= to);
+        for mut line in shop((0..40_000_u64).step_by(100).filter(is_served)) {
+            if let ShopLine::Checkout(checkout) = &mut line {
+                checkout.home = home.to_owned();
+                checkout.key.push_str(home);
+            }
+            lines.push(line);
+        }
+    }
+    let faults = [10_000, 20_000, 30_000].map(|from_ms| Fault {
+        from_ms,
+        ..Fault::default()
+    });
+    let kinds = ["kill", "stop", "kill"].map(str::to_owned);
+    let expected = |kind: &str, faults, region_ms, shop_ms| Downtime {
+        kind: kind.to_owned(),
+        faults,
+        region: "us".to_owned(),
+        region_ms,
+        shop_ms,
+    };
+    assert_eq!(
+        downtime(&lines, &faults, &kinds),
+        [
+            expected("kill", 2, 5_500, 3_000),
+            expected("stop", 1, 700, 100)
+        ]
+    );
+}

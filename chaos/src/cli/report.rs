@@ -18,7 +18,7 @@ use crate::{
     experiment::parse,
     history::{read_operations, read_shop},
     prove::{Evidence, Expected, prove},
-    report::{diff, sentences, verdict, word},
+    report::{diff, downtime, sentences, verdict, word},
     run::{Grade, Run},
 };
 
@@ -167,10 +167,20 @@ pub(super) fn result(run: &Run) -> String {
         .load_style(NOTHING)
         .add_row([format!("{}: {}", word(run.grade()), verdict(run))]);
     story.add_rows(sentences(run).into_iter().map(|sentence| [sentence]));
+    let mut tables = checks(&run.checks).to_string();
+    if !run.downtime.is_empty() {
+        let mut kinds = table();
+        kinds
+            .load_style(ASCII_FULL_CONDENSED)
+            .set_header(downtime::HEADER)
+            .add_rows(run.downtime.iter().map(downtime::row));
+        tables = format!("{tables}\n\n{kinds}");
+        story.add_row([downtime::LEGEND]);
+    }
     for column in story.column_iter_mut() {
         column.set_padding((0, 0));
     }
-    format!("{}\n\n{}", checks(&run.checks), story.trim_fmt())
+    format!("{tables}\n\n{}", story.trim_fmt())
 }
 
 fn table() -> Table {

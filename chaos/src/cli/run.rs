@@ -24,7 +24,7 @@ use super::{
 use crate::{
     audit::topology_file,
     deployment::Deployment,
-    drill::{DRILLS, Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
+    drill::{Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
     experiment::{Experiment, ExperimentError, MAX_SEED, parse, read},
     fault::Injector,
     run::Run,
@@ -164,7 +164,7 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
 }
 
 fn list(output: Output) {
-    let rows = DRILLS.iter().map(|drill| {
+    let rows = Drill::all().map(|drill| {
         (
             drill,
             drill
@@ -204,7 +204,7 @@ fn experiment(
         return Ok(parse(what, &text, given));
     }
     if path.extension().is_none() && !path.exists() {
-        let drills = DRILLS.map(|drill| drill.name).join(", ");
+        let drills = Vec::from_iter(Drill::all().map(|drill| drill.name)).join(", ");
         return Ok(Err(ExperimentError::UnknownDrill {
             name: what.to_owned(),
             drills,
@@ -260,6 +260,9 @@ async fn open(args: &RunArgs, experiment: &Experiment) -> anyhow::Result<Running
     if let Some(instances) = experiment.orders_instances {
         up.args(["--orders-instances", &instances.to_string()]);
     }
+    if experiment.sandbox {
+        up.args(["--payments", "sandbox"]);
+    }
     eprintln!(
         "Starting {} as {name:?}. If this command is killed, run `{launcher} down --name {name}`",
         topology.display()
@@ -281,6 +284,9 @@ impl RunningTopology {
     /// Selects the limits for the distance between the regions. Refuses what a site cannot do.
     async fn fit(&self, experiment: Experiment) -> anyhow::Result<Experiment> {
         let injector = Injector::of(&self.deployment).await?;
+        if experiment.sandbox && injector.topology().await?.sandbox().is_none() {
+            eprintln!("No shopper pays by card, because this shop has no payment sandbox.");
+        }
         let is_wan = match &self.deployment {
             Deployment::Launcher(_) => {
                 let links = injector.topology().await?.links;

@@ -15,7 +15,7 @@ macro_rules! drills {
     ($($name:literal),* $(,)?) => { [$(Drill { name: $name, text: include_str!(concat!("../../drills/", $name, ".toml")) }),*] };
 }
 
-/// From small failures to large ones.
+/// The drills that take minutes, from small failures to large ones.
 pub const DRILLS: [Drill; 16] = drills![
     "leader-loss",
     "leader-pause",
@@ -35,9 +35,16 @@ pub const DRILLS: [Drill; 16] = drills![
     "everything",
 ];
 
+/// The drills that take an hour.
+const LONG_DRILLS: [Drill; 1] = drills!["bad-luck"];
+
 impl Drill {
+    pub(crate) fn all() -> impl Iterator<Item = &'static Self> {
+        DRILLS.iter().chain(&LONG_DRILLS)
+    }
+
     pub fn named(name: &str) -> Option<&'static Self> {
-        DRILLS.iter().find(|drill| drill.name == name)
+        Self::all().find(|drill| drill.name == name)
     }
 
     /// `given` replaces the defaults of its parameters.
@@ -77,7 +84,7 @@ mod tests {
 
     #[test]
     fn every_drill_has_a_runbook() {
-        let drills: BTreeSet<String> = DRILLS.iter().map(|drill| drill.name.to_owned()).collect();
+        let drills: BTreeSet<String> = Drill::all().map(|drill| drill.name.to_owned()).collect();
         assert_eq!(
             names("drills", ".toml"),
             drills,
@@ -87,7 +94,7 @@ mod tests {
             names("../docs/runbooks", ".md").is_superset(&drills),
             "a drill without a runbook"
         );
-        for drill in DRILLS {
+        for drill in Drill::all() {
             let runbook = fs::read_to_string(
                 Path::new(env!("CARGO_MANIFEST_DIR"))
                     .join("..")
@@ -113,8 +120,26 @@ mod tests {
     }
 
     #[test]
+    fn an_hour_of_bad_luck_has_each_kind_of_fault_and_one_every_three_minutes() {
+        let drill = Drill::named("bad-luck").unwrap();
+        let hour = drill.experiment(&BTreeMap::new()).unwrap();
+        let schedule = hour.schedule();
+        assert_eq!(
+            Vec::from_iter(schedule.iter().map(|step| step.at.as_secs())),
+            Vec::from_iter((0..3_600_u64).step_by(180))
+        );
+        let kinds = hour.kinds_of_faults();
+        assert_eq!(
+            BTreeSet::from_iter(&kinds).len(),
+            hour.random.as_ref().unwrap().picks.len()
+        );
+        assert_eq!(hour.kinds_of_faults(), kinds);
+        assert_ne!(hour.with_seed(2).kinds_of_faults(), kinds);
+    }
+
+    #[test]
     fn every_drill_is_an_experiment_of_its_name() {
-        for drill in DRILLS {
+        for drill in Drill::all() {
             let read = drill
                 .experiment(&BTreeMap::new())
                 .unwrap_or_else(|error| panic!("{error}"));

@@ -5,7 +5,7 @@ use crate::{
     audit::{SaleReport, audited},
     check::{
         BOUNDED_STALENESS, CONSERVATION, Outcome, RECOVERED, SOLD_OUT, StoreTotals, Verdict,
-        Violation, checkout_success, overall_checkout_success, sold_out,
+        Violation, checkout_success, downtime, overall_checkout_success, sold_out,
     },
     experiment::{Experiment, Invariant},
     prove::{Evidence, Expected, prove},
@@ -24,6 +24,8 @@ pub(super) struct FinalReads {
     pub(super) unsold: Option<Unsold>,
     /// If the experiment expects `event_feed`.
     pub(super) feed: Option<Verdict>,
+    /// If the experiment has `settles_within`.
+    pub(super) resources: Option<Verdict>,
 }
 
 /// The unsold units of a sale.
@@ -54,6 +56,11 @@ pub(super) fn judge(
         &expected,
     );
     run.proved(proof);
+    run.downtime = downtime(
+        &load_result.shop,
+        &run.faults,
+        &experiment.kinds_of_faults(),
+    );
     run.checks.extend(audited(reads.sale.as_ref()));
     run.checks.extend(reads.feed);
     if let Err(why) = totals {
@@ -80,6 +87,7 @@ pub(super) fn judge(
     run.checks.retain(|verdict| is_judged(&verdict.check));
     run.checks.extend(orchestrated.steady_again);
     run.checks.extend(orchestrated.probes);
+    run.checks.extend(reads.resources);
     match expect.checkout_success_ppm {
         Some(least) if experiment.is_watch() => run
             .checks
@@ -229,6 +237,7 @@ mod tests {
             sale: Ok(SaleReport::default()),
             unsold: None,
             feed: None,
+            resources: None,
         }
     }
 

@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{
     abort::{EarlyEnd, RunningData, abort},
-    probes,
+    probes, resources,
     steady::{summary, window, wrong},
     step::{Event, Pace, StepRunner},
 };
@@ -124,6 +124,12 @@ async fn course(
             )
         })?;
     runner.was_steady(found_ms);
+    if runner.experiment.expect.settles_within.is_some() {
+        let readings = resources::read(runner.injector)
+            .await
+            .map_err(|error| format!("cannot read the resources of the shop: {error:#}"))?;
+        let _ = runner.baseline.set(readings);
+    }
     if let Some(sale) = sale {
         sale.open()
             .await

@@ -13,6 +13,7 @@ use super::{
     judge::{FinalReads, Unsold, judge},
     orchestrator::orchestrate,
     record::Folder,
+    resources::{RESOURCES, settle},
     run_lock::RunLock,
     step::{Event, Pace, StepRunner},
 };
@@ -130,6 +131,11 @@ async fn run_locked(
         }),
         None => None,
     };
+    let resources = match orchestrated.steady_again {
+        Some(_) => settled(&runner, setting.stop).await,
+        // The run has ended early.
+        None => None,
+    };
     let mut run = Run {
         name: experiment.name.clone(),
         hypothesis: experiment.hypothesis.clone(),
@@ -161,12 +167,24 @@ async fn run_locked(
             sale: audited,
             unsold,
             feed,
+            resources,
         },
     );
     setting
         .folder
         .write_with(&run, &Regions::of(&load_result.shop, primaries))?;
     Ok(run)
+}
+
+/// `None` if the experiment does not judge the resources.
+async fn settled(runner: &StepRunner<'_>, stop: &CancellationToken) -> Option<Verdict> {
+    let within = runner.experiment.expect.settles_within?;
+    let before = runner.baseline.get()?;
+    (runner.tell)(&Event::Settling { within });
+    let verdict = stop
+        .run_until_cancelled(settle(runner.injector, before, within))
+        .await;
+    Some(verdict.unwrap_or_else(|| Verdict::skipped(RESOURCES, "interrupted by the operator")))
 }
 
 async fn follow_feed(poller: Option<&mut FeedPoller>) -> Infallible {

@@ -13,6 +13,7 @@ use tokio::{
     time::{Instant, sleep, sleep_until},
 };
 
+use super::resources::Readings;
 use crate::{
     experiment::{Experiment, Step, show},
     fault::{Injected, Injector, Proof, Snapshot},
@@ -47,6 +48,7 @@ pub enum Event {
     EndingEarly { why: String },
     Unhealed { why: String },
     LookingUp,
+    Settling { within: Duration },
 }
 
 impl fmt::Display for Event {
@@ -74,6 +76,11 @@ impl fmt::Display for Event {
                 crate::command_name()
             ),
             Self::LookingUp => f.write_str("looking up every order and every unit"),
+            Self::Settling { within } => write!(
+                f,
+                "waiting up to {} for memory, connections and queues to come down",
+                show(*within)
+            ),
         }
     }
 }
@@ -85,6 +92,8 @@ pub(super) struct StepRunner<'a> {
     pub(super) meter: &'a Meter,
     pub(super) tell: &'a (dyn Fn(&Event) + Sync),
     pub(super) pace: Pace,
+    /// The resources in the steady state before the first fault, if the experiment judges them.
+    pub(super) baseline: OnceLock<Readings>,
     faults: Mutex<Vec<Fault>>,
     steady_ms: OnceLock<u64>,
     keys: tokio::sync::Mutex<Option<Lines<BufReader<Stdin>>>>,
@@ -103,6 +112,7 @@ impl<'a> StepRunner<'a> {
             meter,
             tell,
             pace,
+            baseline: OnceLock::new(),
             faults: Mutex::default(),
             steady_ms: OnceLock::new(),
             keys: tokio::sync::Mutex::new(keys),

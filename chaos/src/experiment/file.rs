@@ -69,6 +69,8 @@ struct Head {
 #[serde(deny_unknown_fields)]
 struct TopologyPart {
     orders_instances: Option<NonZeroU8>,
+    #[serde(default)]
+    sandbox: bool,
 }
 
 #[derive(Default, Deserialize)]
@@ -132,6 +134,8 @@ struct RandomPart {
     #[serde(rename = "for")]
     time: Text,
     every: Text,
+    #[serde(default)]
+    shuffle: bool,
     pick: Vec<Spanned<StepPart>>,
 }
 
@@ -153,6 +157,7 @@ struct ExpectPart {
     #[serde(default)]
     wan: WanPart,
     invariants: Vec<Text>,
+    settles_within: Option<Text>,
 }
 
 #[derive(Default, Deserialize)]
@@ -315,6 +320,7 @@ impl Reader<'_> {
             hypothesis: file.experiment.hypothesis.clone(),
             seed: file.experiment.seed,
             orders_instances: file.topology.orders_instances.map(NonZeroU8::get),
+            sandbox: file.topology.sandbox,
             load,
             steady,
             probes: self.probes(&file.probes)?,
@@ -557,7 +563,12 @@ impl Reader<'_> {
                 "[random] needs at least one [[random.pick]]",
             ))
         } else {
-            Ok(Random { time, every, picks })
+            Ok(Random {
+                time,
+                every,
+                picks,
+                shuffle: of.shuffle,
+            })
         }
     }
 
@@ -602,6 +613,11 @@ impl Reader<'_> {
                 .iter()
                 .map(|text| self.of(text, invariant))
                 .collect::<Read<Vec<Invariant>>>()?,
+            settles_within: of
+                .settles_within
+                .as_ref()
+                .map(|text| self.of(text, time))
+                .transpose()?,
         })
     }
 }

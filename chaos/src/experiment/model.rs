@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use rand::{RngExt, SeedableRng};
+use rand::{RngExt, SeedableRng, seq::SliceRandom};
 use rand_chacha::ChaCha8Rng;
 
 use crate::{
@@ -28,6 +28,8 @@ pub struct Experiment {
     pub seed: u64,
     /// The instances of `orders` in each region, if the run starts its own topology.
     pub orders_instances: Option<u8>,
+    /// Shoppers should pay by card, so a topology that the run starts has the payment sandbox.
+    pub(crate) sandbox: bool,
     pub load: Load,
     pub steady: Steady,
     pub probes: Vec<Probe>,
@@ -146,6 +148,8 @@ pub struct Random {
     /// The interval between the beginnings of two faults.
     pub every: Duration,
     pub picks: Vec<Pick>,
+    /// Each fault begins with its interval, and no pick repeats before all have had their turn.
+    pub(crate) shuffle: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -173,6 +177,8 @@ pub struct Expect {
     pub rpo_ops: u64,
     pub max_unavailable_ms: Option<u64>,
     pub invariants: Vec<Invariant>,
+    /// After the load, memory, connections and queues must come back down within this time.
+    pub(crate) settles_within: Option<Duration>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -230,6 +236,17 @@ impl Experiment {
         self.seed.wrapping_add(nth as u64)
     }
 
+    /// The kind of each fault of a shuffled schedule, such as `process.kill leader`. Empty for other
+    /// schedules, whose faults may begin in another order than planned.
+    pub(crate) fn kinds_of_faults(&self) -> Vec<String> {
+        let is_shuffled = self.random.as_ref().is_some_and(|random| random.shuffle);
+        if !is_shuffled || !self.steps.is_empty() {
+            return Vec::new();
+        }
+        let kind = |step: &Step| format!("{} {}", step.pick.entry.name, step.pick.target);
+        self.schedule().iter().map(kind).collect()
+    }
+
     /// The schedule: the steps of the file, and those that the seed draws.
     pub fn schedule(&self) -> Vec<Step> {
         let drawn = self
@@ -242,16 +259,27 @@ impl Experiment {
     }
 }
 
-/// Draws one step for each interval `every`, at a random time in its first half. Leaves out steps
-/// that would end too late.
+/// Draws one step for each interval `every`. Without `shuffle`, it begins at a random time in the
+/// first half. Leaves out steps that would end too late.
 fn draw(of: &Random, seed: u64) -> Vec<Step> {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
     let mut steps = Vec::new();
     let mut begins = Duration::ZERO;
+    let mut deck: Vec<usize> = Vec::new();
     while begins < of.time {
-        let late_ms = u64::try_from((of.every / 2).as_millis()).unwrap_or(u64::MAX);
-        let at = begins + Duration::from_millis(random.random_range(0..=late_ms));
-        let mut pick = of.picks[random.random_range(0..of.picks.len())].clone();
+        if of.shuffle && deck.is_empty() {
+            deck.extend(0..of.picks.len());
+            deck.shuffle(&mut random);
+        }
+        let (at, nth) = match deck.pop() {
+            Some(nth) => (begins, nth),
+            None => {
+                let late_ms = u64::try_from((of.every / 2).as_millis()).unwrap_or(u64::MAX);
+                let at = begins + Duration::from_millis(random.random_range(0..=late_ms));
+                (at, random.random_range(0..of.picks.len()))
+            }
+        };
+        let mut pick = of.picks[nth].clone();
         if let Some(longest) = pick.longest.take() {
             let more_ms = u64::try_from((longest - pick.time).as_millis()).unwrap_or(u64::MAX);
             pick.time += Duration::from_millis(random.random_range(0..=more_ms));

@@ -3,7 +3,7 @@
 use askama::Template;
 
 use super::{
-    chart,
+    chart, downtime,
     figures::{Headline, Phase, headlines, phases},
     regions::Regions,
     story,
@@ -25,6 +25,9 @@ struct Page<'a> {
     kinds: Vec<(usize, String)>,
     phases: Vec<Phase>,
     checks: Vec<Row<'a>>,
+    downtime_header: [&'static str; 6],
+    downtime_rows: Vec<[String; 6]>,
+    downtime_legend: &'static str,
     faults: &'a [Fault],
 }
 
@@ -62,6 +65,9 @@ pub(crate) fn html_with(run: &Run, regions: &Regions) -> Result<String, askama::
         kinds,
         phases: phases(run),
         checks,
+        downtime_header: downtime::HEADER,
+        downtime_rows: run.downtime.iter().map(downtime::row).collect(),
+        downtime_legend: downtime::LEGEND,
         faults: &run.faults,
     };
     page.render()

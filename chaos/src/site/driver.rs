@@ -6,7 +6,10 @@ use anyhow::{bail, ensure};
 use serde::{Deserialize, Serialize};
 use toml::{Table, Value};
 
-use crate::shell::Vars;
+use crate::{
+    shell::{self, Vars},
+    usage::UsageCommands,
+};
 
 const COMPOSE: &str = include_str!("../../drivers/compose.toml");
 const KUBERNETES: &str = include_str!("../../drivers/kubernetes.toml");
@@ -42,6 +45,8 @@ pub(super) struct Driver {
     pub(super) instances: Option<String>,
     /// Prints the IP addresses of a process, for `$INSIDE` of an isolation.
     pub(super) addresses: Option<String>,
+    /// Without it, a run measures neither memory nor sockets.
+    pub(super) usage: Option<UsageCommands>,
     #[serde(default)]
     pub(super) faults: BTreeMap<SiteFault, Commands>,
 }
@@ -50,15 +55,11 @@ pub(super) struct Driver {
 #[serde(deny_unknown_fields)]
 pub(crate) struct Commands {
     /// Starts the shell that runs the other three, and heals when the lease expires.
-    #[serde(default = "local_shell")]
+    #[serde(default = "shell::local")]
     pub(crate) shell: String,
     pub(crate) inject: String,
     pub(crate) verify: String,
     pub(crate) heal: String,
-}
-
-fn local_shell() -> String {
-    "sh".to_owned()
 }
 
 /// The names become part of a script.

@@ -19,7 +19,10 @@ use super::{
     driver::{Commands, Driver, SiteFault},
     guard::{Guard, LIMIT, Record},
 };
-use crate::shell::{self, Vars};
+use crate::{
+    shell::{self, Vars},
+    usage::Usage,
+};
 
 /// Limit for the instances of one fault. Each needs a shell and a few files.
 const MAX_INSTANCES: usize = 200;
@@ -149,6 +152,22 @@ impl Faults {
             "a fault can hit at most {MAX_INSTANCES} instances"
         );
         Ok(found)
+    }
+
+    /// The sum over the instances of a process. `None` if the driver cannot measure it.
+    pub(crate) async fn usage(&self, process: &str) -> anyhow::Result<Option<Usage>> {
+        let Some(commands) = &self.driver.usage else {
+            return Ok(None);
+        };
+        let mut sum = Usage::default();
+        for (_, instance) in self.instances(&[process.to_owned()]).await? {
+            let mut vars = self.vars(process);
+            vars.insert("INSTANCE".to_owned(), instance);
+            let usage = commands.read(vars).await?;
+            sum.memory_mib += usage.memory_mib;
+            sum.sockets += usage.sockets;
+        }
+        Ok(Some(sum))
     }
 
     async fn addresses(&self, processes: &[String]) -> anyhow::Result<String> {
