@@ -11,6 +11,7 @@ import evidence
 import lab
 import steps
 import world
+from bad_luck import bad_luck
 from lab import SHARED, STATE, WORLD, Failure
 
 WORKSPACE = Path(__file__).parents[2]
@@ -29,8 +30,8 @@ def run_steps(names: list[str]) -> None:
     if not (WORLD.folder / "pid").exists():
         world.point_dns_to(lab.EU)
         world.start()
-    known = {step.__name__: step for step in steps.STEPS}
-    for name in names or known:
+    known = {step.__name__: step for step in (*steps.STEPS, bad_luck)}
+    for name in names or [step.__name__ for step in steps.STEPS]:
         began = time.monotonic()
         print(f"── {name}: {known[name].__doc__}")
         with evidence.of_step(name):
@@ -39,7 +40,7 @@ def run_steps(names: list[str]) -> None:
 
 
 def follow_guide(names: list[str]) -> int:
-    known = [step.__name__ for step in steps.STEPS]
+    known = [step.__name__ for step in (*steps.STEPS, bad_luck)]
     lab.expect(set(names) <= set(known), f"the steps are {', '.join(known)}")
     if missing := [package for tool, package in TOOLS.items() if not shutil.which(tool)]:
         lab.run("apt-get", "update")
