@@ -97,42 +97,6 @@ async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
     }
 }
 
-#[test]
-fn a_seed_always_writes_the_same_catalog() {
-    let folder = tempfile::tempdir().unwrap();
-    let bytes = |name: &str, seed: &str| {
-        fs::read(generate(
-            folder.path(),
-            name,
-            &["--products", "120", "--seed", seed],
-        ))
-        .unwrap()
-    };
-    assert_eq!(bytes("a.csv", "7"), bytes("b.csv", "7"));
-    assert_ne!(bytes("a.csv", "7"), bytes("c.csv", "8"));
-}
-
-#[test]
-fn handles_differ_also_when_all_titles_are_used_up() {
-    let folder = tempfile::tempdir().unwrap();
-    for products in [25_000, 3] {
-        let file = generate(
-            folder.path(),
-            "many.csv",
-            &["--products", &products.to_string()],
-        );
-        let handles: Vec<String> = csv::Reader::from_path(file)
-            .unwrap()
-            .records()
-            .map(|row| row.unwrap()[0].to_owned())
-            .collect();
-        let mut groups = handles.clone();
-        groups.dedup();
-        assert_eq!(groups.len(), products);
-        assert_eq!(groups.into_iter().collect::<HashSet<_>>().len(), products);
-    }
-}
-
 #[tokio::test]
 async fn set_shop_names_the_pages_that_it_deletes() {
     let database = Database::create().await;
@@ -145,4 +109,44 @@ async fn set_shop_names_the_pages_that_it_deletes() {
     std::fs::write(&empty, "{}").unwrap();
     let told = database.set_shop(empty.path());
     assert!(told.contains("so they are deleted: "), "{told}");
+}
+
+mod nightly {
+    use super::*;
+
+    #[test]
+    fn a_seed_always_writes_the_same_catalog() {
+        let folder = tempfile::tempdir().unwrap();
+        let bytes = |name: &str, seed: &str| {
+            fs::read(generate(
+                folder.path(),
+                name,
+                &["--products", "120", "--seed", seed],
+            ))
+            .unwrap()
+        };
+        assert_eq!(bytes("a.csv", "7"), bytes("b.csv", "7"));
+        assert_ne!(bytes("a.csv", "7"), bytes("c.csv", "8"));
+    }
+
+    #[test]
+    fn handles_differ_also_when_all_titles_are_used_up() {
+        let folder = tempfile::tempdir().unwrap();
+        for products in [25_000, 3] {
+            let file = generate(
+                folder.path(),
+                "many.csv",
+                &["--products", &products.to_string()],
+            );
+            let handles: Vec<String> = csv::Reader::from_path(file)
+                .unwrap()
+                .records()
+                .map(|row| row.unwrap()[0].to_owned())
+                .collect();
+            let mut groups = handles.clone();
+            groups.dedup();
+            assert_eq!(groups.len(), products);
+            assert_eq!(groups.into_iter().collect::<HashSet<_>>().len(), products);
+        }
+    }
 }

@@ -39,63 +39,6 @@ async fn import(
 }
 
 #[tokio::test]
-async fn an_import_has_the_same_result_with_and_without_memos() {
-    let file = |rows: &[&str]| format!("{HEADER}{}", rows.concat());
-    let all = file(&[MUG, CUP, DRAFTS]);
-    let longer =
-        file(&["mug,Mug,true,Size,XS,MUG-XS,4,1\nmug,,,,S,MUG-S,5,3\nmug,,,,L,MUG-L,6,0\n"]);
-    let prices = "SKU,Price\nMUG-S,8\n".to_owned();
-    let edit = "update product set version = version + 1, content = content || '{\"title\": \"Edited\"}' where handle = 'mug'";
-    let steps = [
-        (vec![all.clone()], "", ""),
-        (vec![all.clone()], "", ""),
-        // The rows have other numbers, and one of two drafts with the same SKU has changed.
-        (
-            vec![file(&[CUP, &DRAFTS.replace("Copy", "Second"), MUG])],
-            "",
-            "",
-        ),
-        (vec![all.clone()], "", edit),
-        (vec![prices.clone(), all.clone()], "", ""),
-        (vec![all.clone(), prices], "", ""),
-        (vec![all.clone(), all.clone()], "", ""),
-        (
-            vec![file(&[
-                "jug,Jug,true,Title,Default Title,CUP,9,1\n",
-                CUP,
-                MUG,
-            ])],
-            "",
-            "",
-        ),
-        (vec![all.clone()], "--currency=EUR", ""),
-        (
-            vec![all.replace("Variant Price", "Cost per item")],
-            "--dry-run",
-            "",
-        ),
-        (vec![all.clone()], "", ""),
-        (vec![file(&[MUG])], "--archive-missing", ""),
-        (vec![all], "", ""),
-        (vec![longer.clone()], "", ""),
-        (vec![longer], "", ""),
-    ];
-    let (with, without) = tokio::join!(Database::create(), Database::create());
-    let folder = tempfile::tempdir().unwrap();
-    for (nth, (files, flag, statement)) in steps.into_iter().enumerate() {
-        let mut results = Vec::new();
-        for database in [&with, &without] {
-            let mut sql = PgConnection::connect(&database.url).await.unwrap();
-            sql.execute(statement).await.unwrap();
-            results.push(import(database, folder.path(), &files, flag).await);
-        }
-        assert_eq!(results[0], results[1], "step {nth}");
-        let mut sql = PgConnection::connect(&without.url).await.unwrap();
-        sql.execute("delete from import_memo").await.unwrap();
-    }
-}
-
-#[tokio::test]
 async fn an_unchanged_product_is_not_read() {
     let database = Database::create().await;
     let folder = tempfile::tempdir().unwrap();
@@ -147,5 +90,66 @@ async fn new_products_have_the_words_that_postgresql_finds() {
     let found: Vec<String> = sqlx::query_scalar(words).fetch_all(&mut sql).await.unwrap();
     for (sent, found) in sent.iter().zip(&found) {
         assert_eq!(sent, found);
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test]
+    async fn an_import_has_the_same_result_with_and_without_memos() {
+        let file = |rows: &[&str]| format!("{HEADER}{}", rows.concat());
+        let all = file(&[MUG, CUP, DRAFTS]);
+        let longer =
+            file(&["mug,Mug,true,Size,XS,MUG-XS,4,1\nmug,,,,S,MUG-S,5,3\nmug,,,,L,MUG-L,6,0\n"]);
+        let prices = "SKU,Price\nMUG-S,8\n".to_owned();
+        let edit = "update product set version = version + 1, content = content || '{\"title\": \"Edited\"}' where handle = 'mug'";
+        let steps = [
+            (vec![all.clone()], "", ""),
+            (vec![all.clone()], "", ""),
+            // The rows have other numbers, and one of two drafts with the same SKU has changed.
+            (
+                vec![file(&[CUP, &DRAFTS.replace("Copy", "Second"), MUG])],
+                "",
+                "",
+            ),
+            (vec![all.clone()], "", edit),
+            (vec![prices.clone(), all.clone()], "", ""),
+            (vec![all.clone(), prices], "", ""),
+            (vec![all.clone(), all.clone()], "", ""),
+            (
+                vec![file(&[
+                    "jug,Jug,true,Title,Default Title,CUP,9,1\n",
+                    CUP,
+                    MUG,
+                ])],
+                "",
+                "",
+            ),
+            (vec![all.clone()], "--currency=EUR", ""),
+            (
+                vec![all.replace("Variant Price", "Cost per item")],
+                "--dry-run",
+                "",
+            ),
+            (vec![all.clone()], "", ""),
+            (vec![file(&[MUG])], "--archive-missing", ""),
+            (vec![all], "", ""),
+            (vec![longer.clone()], "", ""),
+            (vec![longer], "", ""),
+        ];
+        let (with, without) = tokio::join!(Database::create(), Database::create());
+        let folder = tempfile::tempdir().unwrap();
+        for (nth, (files, flag, statement)) in steps.into_iter().enumerate() {
+            let mut results = Vec::new();
+            for database in [&with, &without] {
+                let mut sql = PgConnection::connect(&database.url).await.unwrap();
+                sql.execute(statement).await.unwrap();
+                results.push(import(database, folder.path(), &files, flag).await);
+            }
+            assert_eq!(results[0], results[1], "step {nth}");
+            let mut sql = PgConnection::connect(&without.url).await.unwrap();
+            sql.execute("delete from import_memo").await.unwrap();
+        }
     }
 }

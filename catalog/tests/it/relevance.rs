@@ -75,49 +75,6 @@ fn score(kind: &str, expected: &str, items: &[Value]) -> f64 {
     }
 }
 
-#[tokio::test]
-async fn searches_find_what_shoppers_mean() {
-    let folder = tempfile::tempdir().unwrap();
-    let database = Database::create().await;
-    database.import(
-        &generate(folder.path(), "demo.csv", &["--products", "5000"]),
-        &[],
-    );
-    let server = Server::start(&database).await;
-    let staff = server.staff(&[Permission::SearchSettings]);
-    let put = staff.put("synonyms/en", json!({"rules": SYNONYMS}));
-    put.if_match(0).await.expect(200);
-    let find = async |query: &str| {
-        let page = server
-            .read(&format!(
-                "/v1/products?limit=10&q={}",
-                query.replace(' ', "+")
-            ))
-            .await;
-        page["items"].as_array().unwrap().to_vec()
-    };
-    until("the synonyms", async || {
-        !find("french oven").await.is_empty()
-    })
-    .await;
-
-    let mut scores: BTreeMap<String, Vec<f64>> = BTreeMap::new();
-    for row in searches(|kind| kind.len() > 2) {
-        let items = find(&row[1]).await;
-        let score = score(&row[0], &row[2], &items);
-        if score < 1.0 {
-            let first: Vec<_> = items
-                .iter()
-                .take(3)
-                .map(|item| item["title"].as_str().unwrap())
-                .collect();
-            println!("{score:.2} {}: {:?} found {first:?}", &row[0], &row[1]);
-        }
-        scores.entry(row[0].to_owned()).or_default().push(score);
-    }
-    check(&scores, &LOWEST);
-}
-
 fn searches(is_wanted: impl Fn(&str) -> bool) -> Vec<csv::StringRecord> {
     let file = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/relevance.csv");
     let rows = csv::Reader::from_path(file).unwrap().into_records();
@@ -213,4 +170,51 @@ async fn in_languages(server: &Server) -> BTreeMap<String, Vec<f64>> {
         scores.entry(row[0].to_owned()).or_default().push(score);
     }
     scores
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test]
+    async fn searches_find_what_shoppers_mean() {
+        let folder = tempfile::tempdir().unwrap();
+        let database = Database::create().await;
+        database.import(
+            &generate(folder.path(), "demo.csv", &["--products", "5000"]),
+            &[],
+        );
+        let server = Server::start(&database).await;
+        let staff = server.staff(&[Permission::SearchSettings]);
+        let put = staff.put("synonyms/en", json!({"rules": SYNONYMS}));
+        put.if_match(0).await.expect(200);
+        let find = async |query: &str| {
+            let page = server
+                .read(&format!(
+                    "/v1/products?limit=10&q={}",
+                    query.replace(' ', "+")
+                ))
+                .await;
+            page["items"].as_array().unwrap().to_vec()
+        };
+        until("the synonyms", async || {
+            !find("french oven").await.is_empty()
+        })
+        .await;
+
+        let mut scores: BTreeMap<String, Vec<f64>> = BTreeMap::new();
+        for row in searches(|kind| kind.len() > 2) {
+            let items = find(&row[1]).await;
+            let score = score(&row[0], &row[2], &items);
+            if score < 1.0 {
+                let first: Vec<_> = items
+                    .iter()
+                    .take(3)
+                    .map(|item| item["title"].as_str().unwrap())
+                    .collect();
+                println!("{score:.2} {}: {:?} found {first:?}", &row[0], &row[1]);
+            }
+            scores.entry(row[0].to_owned()).or_default().push(score);
+        }
+        check(&scores, &LOWEST);
+    }
 }

@@ -109,84 +109,6 @@ async fn a_facet_counts_its_own_values_as_if_none_was_selected() {
 }
 
 #[tokio::test]
-async fn paging_neither_skips_nor_repeats_products_while_the_catalog_changes() {
-    let (database, server) = shop(40).await;
-    let folder = tempfile::tempdir().unwrap();
-    for sort in [
-        "relevance",
-        "price_asc",
-        "price_desc",
-        "title",
-        "newest",
-        "rating",
-    ] {
-        let mut seen = Vec::new();
-        let mut cursor = String::new();
-        for nth in 0.. {
-            let page = server
-                .read(&format!("/v1/products?sort={sort}&limit=7{cursor}"))
-                .await;
-            seen.extend(
-                page["items"]
-                    .as_array()
-                    .unwrap()
-                    .iter()
-                    .map(|item| item["handle"].as_str().unwrap().to_owned()),
-            );
-            let Some(next) = page["next_cursor"].as_str() else {
-                break;
-            };
-            cursor = format!("&cursor={next}");
-            // A new product appears, and the last seen one goes off sale.
-            let file = folder.path().join("change.csv");
-            let last = seen.last().unwrap();
-            let text = format!(
-                "Handle,Title,Status,Variant SKU,Variant Price\nnew-{sort}-{nth},Lamp 000,active,NEW-{sort}-{nth},1\n{last},Gone,draft,,\n"
-            );
-            std::fs::write(&file, text).unwrap();
-            database.import(&file, &[]);
-            let gone = last.clone();
-            until("the change", async || {
-                server.get(&format!("/v1/products/{gone}")).await.status == 404
-            })
-            .await;
-            std::fs::write(
-                &file,
-                format!(
-                    "Handle,Title,Status,Variant SKU,Variant Price\nnew-{sort}-{nth},Lamp,draft,,\n"
-                ),
-            )
-            .unwrap();
-            database.import(&file, &[]);
-        }
-        let old: Vec<&String> = seen
-            .iter()
-            .filter(|handle| !handle.starts_with("new-"))
-            .collect();
-        let mut unique = old.clone();
-        unique.sort();
-        unique.dedup();
-        assert_eq!(unique.len(), old.len(), "{sort} repeats a product");
-        // Put the removed products back for the next order.
-        let mut csv = format!("Status,{HEADER}");
-        for nth in 0..40 {
-            csv += &format!(
-                "active,p{nth:03},Lamp {nth:03},Askja,Home,Color,Moss,SKU-{nth:03},{}\n",
-                10 + nth % 7
-            );
-        }
-        let file = folder.path().join("all.csv");
-        std::fs::write(&file, csv).unwrap();
-        database.import(&file, &["--archive-missing"]);
-        until("all products", async || {
-            server.read("/v1/products").await["facets"]["total"] == 40
-        })
-        .await;
-        assert_eq!(unique.len(), 40, "{sort} skipped a product");
-    }
-}
-
-#[tokio::test]
 async fn a_search_without_results_offers_a_next_step() {
     let (_, server) = shop(10).await;
     let page = server.read("/v1/products?q=lamp+zeppelin").await;
@@ -492,5 +414,87 @@ async fn titles_can_have_another_language_than_the_shop() {
         ("120x180", &["rug"]),
     ] {
         assert_eq!(found(&server, &[("q", text)]).await, expected, "{text}");
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test]
+    async fn paging_neither_skips_nor_repeats_products_while_the_catalog_changes() {
+        let (database, server) = shop(40).await;
+        let folder = tempfile::tempdir().unwrap();
+        for sort in [
+            "relevance",
+            "price_asc",
+            "price_desc",
+            "title",
+            "newest",
+            "rating",
+        ] {
+            let mut seen = Vec::new();
+            let mut cursor = String::new();
+            for nth in 0.. {
+                let page = server
+                    .read(&format!("/v1/products?sort={sort}&limit=7{cursor}"))
+                    .await;
+                seen.extend(
+                    page["items"]
+                        .as_array()
+                        .unwrap()
+                        .iter()
+                        .map(|item| item["handle"].as_str().unwrap().to_owned()),
+                );
+                let Some(next) = page["next_cursor"].as_str() else {
+                    break;
+                };
+                cursor = format!("&cursor={next}");
+                // A new product appears, and the last seen one goes off sale.
+                let file = folder.path().join("change.csv");
+                let last = seen.last().unwrap();
+                let text = format!(
+                    "Handle,Title,Status,Variant SKU,Variant Price\nnew-{sort}-{nth},Lamp 000,active,NEW-{sort}-{nth},1\n{last},Gone,draft,,\n"
+                );
+                std::fs::write(&file, text).unwrap();
+                database.import(&file, &[]);
+                let gone = last.clone();
+                until("the change", async || {
+                    server.get(&format!("/v1/products/{gone}")).await.status == 404
+                })
+                .await;
+                std::fs::write(
+                    &file,
+                    format!(
+                        "Handle,Title,Status,Variant SKU,Variant Price\nnew-{sort}-{nth},Lamp,draft,,\n"
+                    ),
+                )
+                .unwrap();
+                database.import(&file, &[]);
+            }
+            let old: Vec<&String> = seen
+                .iter()
+                .filter(|handle| !handle.starts_with("new-"))
+                .collect();
+            let mut unique = old.clone();
+            unique.sort();
+            unique.dedup();
+            assert_eq!(unique.len(), old.len(), "{sort} repeats a product");
+            // Put the removed products back for the next order.
+            let mut csv = format!("Status,{HEADER}");
+            for nth in 0..40 {
+                csv += &format!(
+                    "active,p{nth:03},Lamp {nth:03},Askja,Home,Color,Moss,SKU-{nth:03},{}\n",
+                    10 + nth % 7
+                );
+            }
+            let file = folder.path().join("all.csv");
+            std::fs::write(&file, csv).unwrap();
+            database.import(&file, &["--archive-missing"]);
+            until("all products", async || {
+                server.read("/v1/products").await["facets"]["total"] == 40
+            })
+            .await;
+            assert_eq!(unique.len(), 40, "{sort} skipped a product");
+        }
     }
 }

@@ -109,12 +109,16 @@ mod tests {
     }
 
     #[test]
-    fn every_guarantee_holds_under_further_seeds() {
-        holds(SEEDS / 2..SEEDS);
-    }
-
-    #[test]
     fn a_seed_repeats_its_run() {
         assert_eq!(run(7).trace, run(7).trace);
+    }
+
+    mod nightly {
+        use super::{SEEDS, holds};
+
+        #[test]
+        fn every_guarantee_holds_under_further_seeds() {
+            holds(SEEDS / 2..SEEDS);
+        }
     }
 }

@@ -150,34 +150,6 @@ async fn digital_goods_leave_if_an_older_version_took_the_money() {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn digital_goods_leave_once_after_a_failure_of_postgresql() {
-    let mut shop = Shop::at_the_sandbox(1).await;
-    shop.hold_ms = LONG_MS;
-    let folder = tempfile::tempdir().unwrap();
-    let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-    std::fs::set_permissions(folder.path(), permissions).unwrap();
-    let place = folder.path().join("server");
-    let port = free_port().unwrap();
-    let start = || Postgres::start(&place, port, "test", &place.with_extension("log")).unwrap();
-    let mut server = start();
-    shop.running.timeout_scale = 1;
-    shop.running.database_url = server.url("test", "postgres");
-    let running = &shop.running;
-    let orders = shop.orders(None).await;
-    sell_keys_and_cards(running, &orders).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("CARD", 1), ("KEY", 2)]).await;
-
-    super::outage::stop(&mut server);
-    let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
-    assert_eq!(bought.0, 202, "{}", bought.1);
-    let mut server = start();
-    let id = bought.1["id"].as_str().unwrap();
-    left_once(running, &orders, &shopper, id).await;
-    super::outage::stop(&mut server);
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn the_shop_sells_as_many_as_it_may_make_and_received_units_go_to_the_first_orders() {
     let running = Running::start().await;
@@ -390,4 +362,36 @@ async fn a_parcel_before_the_money_leaves_the_digital_goods_for_later() {
         order["parcels"][1]["lines"][0]["sku"] == "CARD"
     })
     .await;
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn digital_goods_leave_once_after_a_failure_of_postgresql() {
+        let mut shop = Shop::at_the_sandbox(1).await;
+        shop.hold_ms = LONG_MS;
+        let folder = tempfile::tempdir().unwrap();
+        let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        std::fs::set_permissions(folder.path(), permissions).unwrap();
+        let place = folder.path().join("server");
+        let port = free_port().unwrap();
+        let start = || Postgres::start(&place, port, "test", &place.with_extension("log")).unwrap();
+        let mut server = start();
+        shop.running.timeout_scale = 1;
+        shop.running.database_url = server.url("test", "postgres");
+        let running = &shop.running;
+        let orders = shop.orders(None).await;
+        sell_keys_and_cards(running, &orders).await;
+        let shopper = new_guest(&orders);
+        shopper.fill(&[("CARD", 1), ("KEY", 2)]).await;
+
+        crate::outage::stop(&mut server);
+        let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
+        assert_eq!(bought.0, 202, "{}", bought.1);
+        let mut server = start();
+        let id = bought.1["id"].as_str().unwrap();
+        left_once(running, &orders, &shopper, id).await;
+        crate::outage::stop(&mut server);
+    }
 }

@@ -99,20 +99,6 @@ async fn a_graceful_shutdown_saves_the_last_change() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_purchase_in_another_region_leaves_later_lines_in_the_cart() {
-    let mut regions = Regions::start().await;
-    regions.home.kill();
-    let (status, first) = buy(&regions.away, &quote(&regions.away, "DE").await).await;
-    assert_eq!(status, 201, "{first}");
-    regions.restart_home().await;
-    let cart = change(&regions.at_home, "add", "MUG", 1).await;
-    assert_eq!(units(&cart), "1 MUG");
-    let (status, second) = regions.at_home.check_out().await;
-    assert_eq!(status, 201, "{second}");
-    assert_eq!(units(&second), "1 MUG");
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
     let regions = Regions::start().await;
     let id = regions.at_home.cart().await["id"].clone();
@@ -177,4 +163,22 @@ async fn without_the_home_region_and_postgresql_a_shopper_starts_a_cart_and_buys
         units(&cart) == "2 MUG, 5 LAMP"
     })
     .await;
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_purchase_in_another_region_leaves_later_lines_in_the_cart() {
+        let mut regions = Regions::start().await;
+        regions.home.kill();
+        let (status, first) = buy(&regions.away, &quote(&regions.away, "DE").await).await;
+        assert_eq!(status, 201, "{first}");
+        regions.restart_home().await;
+        let cart = change(&regions.at_home, "add", "MUG", 1).await;
+        assert_eq!(units(&cart), "1 MUG");
+        let (status, second) = regions.at_home.check_out().await;
+        assert_eq!(status, 201, "{second}");
+        assert_eq!(units(&second), "1 MUG");
+    }
 }

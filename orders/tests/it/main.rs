@@ -82,7 +82,6 @@ mod silence;
 mod stock_imports;
 mod stock_list;
 mod stripe;
-mod stripe_library;
 mod sub_orders;
 mod sums;
 mod supply;

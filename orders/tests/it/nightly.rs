@@ -6,3 +6,4 @@ mod kafka;
 mod open_lines;
 mod pgbouncer;
 mod sentinel;
+mod stripe_library;

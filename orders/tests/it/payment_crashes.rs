@@ -79,19 +79,23 @@ async fn the_reconciler_of_another_process_finishes() {
     after(&POINTS, "pm_card_visa", false).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_same_key_at_another_process_finishes() {
-    after(&POINTS, "pm_card_visa", true).await;
-}
+mod nightly {
+    use super::*;
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_declined_payment_leaves_nothing_wherever_it_ends() {
-    for asked_again in [false, true] {
-        after(
-            &["after-authorise", "after-release"],
-            "pm_card_chargeDeclined",
-            asked_again,
-        )
-        .await;
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_same_key_at_another_process_finishes() {
+        after(&POINTS, "pm_card_visa", true).await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_declined_payment_leaves_nothing_wherever_it_ends() {
+        for asked_again in [false, true] {
+            after(
+                &["after-authorise", "after-release"],
+                "pm_card_chargeDeclined",
+                asked_again,
+            )
+            .await;
+        }
     }
 }

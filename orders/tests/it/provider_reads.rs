@@ -67,37 +67,6 @@ async fn until_sold(shop: &Shop, left: u64) {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn instances_share_their_reads_and_make_none_without_a_hold() {
-    let mut shop = Shop::at_the_sandbox(5).await;
-    shop.hold_ms = LONG_MS;
-    let folder = tempfile::tempdir().unwrap();
-    let redis = TestRedis::start(folder.path());
-    let all = instances(&shop, &redis).await;
-    let ada = shop.shopper(&all[0], 1).await;
-    order_of(&pay(&ada, &key(), "pm_card_visa").await.unwrap());
-    passes(&all[3], "payments", 3).await;
-    // The period of the sweep may end during the test, and an instance may see the hold.
-    let idle = reads(&shop).await;
-    assert!(idle <= 3, "{idle} reads without a hold");
-
-    let began = Instant::now();
-    let page = open_page(&shop, &all[0]).await;
-    passes(&all[3], "payments", 4).await;
-    let held = reads(&shop).await - idle;
-    let seconds = began.elapsed().as_secs();
-    assert!(held <= seconds + 2, "{held} reads in {seconds} s");
-
-    choose(&page, "pm_card_visa").await;
-    until_sold(&shop, 3).await;
-    for orders in &all {
-        orders.run_job("open-holds").await;
-    }
-    let sold = reads(&shop).await;
-    passes(&all[3], "payments", 3).await;
-    assert!(reads(&shop).await <= sold + 1);
-}
-
 /// The instance that finds the payment is in another region, has another URL, and has never reached
 /// PostgreSQL. The search does not have the payment yet.
 #[tokio::test(flavor = "multi_thread")]
@@ -130,4 +99,39 @@ async fn a_late_payment_is_voided_soon_after_a_restart() {
     let _orders = shop.orders(None).await;
     let id = price["cart_id"].as_str().unwrap();
     shop.until_voided(id).await;
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn instances_share_their_reads_and_make_none_without_a_hold() {
+        let mut shop = Shop::at_the_sandbox(5).await;
+        shop.hold_ms = LONG_MS;
+        let folder = tempfile::tempdir().unwrap();
+        let redis = TestRedis::start(folder.path());
+        let all = instances(&shop, &redis).await;
+        let ada = shop.shopper(&all[0], 1).await;
+        order_of(&pay(&ada, &key(), "pm_card_visa").await.unwrap());
+        passes(&all[3], "payments", 3).await;
+        // The period of the sweep may end during the test, and an instance may see the hold.
+        let idle = reads(&shop).await;
+        assert!(idle <= 3, "{idle} reads without a hold");
+
+        let began = Instant::now();
+        let page = open_page(&shop, &all[0]).await;
+        passes(&all[3], "payments", 4).await;
+        let held = reads(&shop).await - idle;
+        let seconds = began.elapsed().as_secs();
+        assert!(held <= seconds + 2, "{held} reads in {seconds} s");
+
+        choose(&page, "pm_card_visa").await;
+        until_sold(&shop, 3).await;
+        for orders in &all {
+            orders.run_job("open-holds").await;
+        }
+        let sold = reads(&shop).await;
+        passes(&all[3], "payments", 3).await;
+        assert!(reads(&shop).await <= sold + 1);
+    }
 }

@@ -71,18 +71,22 @@ async fn restocks_pass_a_provider_that_hangs_and_a_crash_repeats_no_refund() {
     until_each_is_refunded_once(&shop, &sold).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backlog_waits_for_the_rate_limit_without_an_error() {
-    let mut shop = Shop::at_the_sandbox(ORDERS).await;
-    let orders = shop.orders(None).await;
-    sell_out(&shop, &orders).await;
-    shop.provider.more = &["--requests-per-second", "5"];
-    shop.provider.restart(BOOK).await;
+mod nightly {
+    use super::*;
 
-    let again = "update payment set state = 'authorised', attempts = 0, due_at = now()";
-    shop.running.execute(again).await;
-    let open = "payment where state <> 'captured'";
-    until("the captures", async || shop.running.count(open).await == 0).await;
-    let failed = "payment where attempts <> 1 or last_error is not null";
-    assert_eq!(shop.running.count(failed).await, 0);
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_backlog_waits_for_the_rate_limit_without_an_error() {
+        let mut shop = Shop::at_the_sandbox(ORDERS).await;
+        let orders = shop.orders(None).await;
+        sell_out(&shop, &orders).await;
+        shop.provider.more = &["--requests-per-second", "5"];
+        shop.provider.restart(BOOK).await;
+
+        let again = "update payment set state = 'authorised', attempts = 0, due_at = now()";
+        shop.running.execute(again).await;
+        let open = "payment where state <> 'captured'";
+        until("the captures", async || shop.running.count(open).await == 0).await;
+        let failed = "payment where attempts <> 1 or last_error is not null";
+        assert_eq!(shop.running.count(failed).await, 0);
+    }
 }

@@ -214,41 +214,45 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
     assert_eq!(tax(staff, parcel("TX", "78701", &lamp)).await, 175);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn the_local_rates_of_a_whole_country_need_no_postgresql() {
-    const PASSWORD: &str = "test";
-    let mut running = Running::start().await;
-    running.receive("LAMP", "eu-1", 5).await;
-    let folder = tempfile::tempdir().unwrap();
-    let readable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
-    std::fs::set_permissions(folder.path(), readable).unwrap();
-    let place = folder.path().join("server");
-    let log = place.with_extension("log");
-    let mut server = Postgres::start(&place, free_port().unwrap(), PASSWORD, &log).unwrap();
-    running.database_url = server.url(PASSWORD, "postgres");
-    let orders = running.orders(None, &[]).await;
-    let staff = as_owner(&orders);
-    for state in ["CA", "FL", "IL", "OH", "TX"] {
-        register(&orders, state, json!({"standard": 62_500})).await;
-        let rows = (72_000..80_000).map(|zip| format!("{state},{zip},DISTRICT {zip},0.0825\n"));
-        let stored = upload(&staff, state, &rows.collect::<String>()).await;
-        assert_eq!(stored.expect(200).json()["zip_codes"], 8_000);
-    }
-    orders.run_job("settings").await;
-    drop(orders);
-    stop(&mut server);
+mod nightly {
+    use super::*;
 
-    let orders = running.orders(None, &[]).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
-    let to = json!({"delivery_address": address("TX", "78701")});
-    let quote = eventually("a quote", async || {
-        let (status, quote) = ask_quote(&shopper, &to).await.parts();
-        (status == 200).then_some(quote)
-    })
-    .await;
-    let accepted =
-        json!({"quote_id": quote["quote_id"], "delivery_address": to["delivery_address"]});
-    let order = shopper.checkout(accepted).await.expect(202).json();
-    assert_eq!(order["tax"]["amount"], 165);
+    #[tokio::test(flavor = "multi_thread")]
+    async fn the_local_rates_of_a_whole_country_need_no_postgresql() {
+        const PASSWORD: &str = "test";
+        let mut running = Running::start().await;
+        running.receive("LAMP", "eu-1", 5).await;
+        let folder = tempfile::tempdir().unwrap();
+        let readable = std::os::unix::fs::PermissionsExt::from_mode(0o755);
+        std::fs::set_permissions(folder.path(), readable).unwrap();
+        let place = folder.path().join("server");
+        let log = place.with_extension("log");
+        let mut server = Postgres::start(&place, free_port().unwrap(), PASSWORD, &log).unwrap();
+        running.database_url = server.url(PASSWORD, "postgres");
+        let orders = running.orders(None, &[]).await;
+        let staff = as_owner(&orders);
+        for state in ["CA", "FL", "IL", "OH", "TX"] {
+            register(&orders, state, json!({"standard": 62_500})).await;
+            let rows = (72_000..80_000).map(|zip| format!("{state},{zip},DISTRICT {zip},0.0825\n"));
+            let stored = upload(&staff, state, &rows.collect::<String>()).await;
+            assert_eq!(stored.expect(200).json()["zip_codes"], 8_000);
+        }
+        orders.run_job("settings").await;
+        drop(orders);
+        stop(&mut server);
+
+        let orders = running.orders(None, &[]).await;
+        let shopper = new_guest(&orders);
+        shopper.fill(&[("LAMP", 1)]).await;
+        let to = json!({"delivery_address": address("TX", "78701")});
+        let quote = eventually("a quote", async || {
+            let (status, quote) = ask_quote(&shopper, &to).await.parts();
+            (status == 200).then_some(quote)
+        })
+        .await;
+        let accepted =
+            json!({"quote_id": quote["quote_id"], "delivery_address": to["delivery_address"]});
+        let order = shopper.checkout(accepted).await.expect(202).json();
+        assert_eq!(order["tax"]["amount"], 165);
+    }
 }

@@ -28,30 +28,6 @@ fn is_held(answer: &(u16, Value)) -> bool {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn ten_unpaid_orders_at_once_leave_units_for_others() {
-    let (shop, orders) = Shop::open(100_000, "12000").await;
-    for round in ["first", "second"] {
-        let attempts = join_all((0..10).map(|_| hold(&shop, &orders, 10_000))).await;
-        let held = attempts.iter().filter(|attempt| is_held(attempt)).count();
-        assert!((1..=8).contains(&held), "{round}: {held} orders hold units");
-        let refused = attempts.iter().find(|attempt| !is_held(attempt)).unwrap();
-        assert_eq!(refused.1["held_by"], "network");
-        let free_at = refused.1["free_at"].as_str().unwrap();
-        assert!(refused.1["detail"].as_str().unwrap().contains(free_at));
-
-        let honest = shop.shopper(&orders, 3).await;
-        let bought = pay(&honest, &key(), "pm_card_visa").await.unwrap();
-        assert_eq!(bought.0, 201, "{round}: {}", bought.1);
-        // The dashboard shows what is held.
-        let seen = as_owner(&orders).read("held-stock").await;
-        assert_eq!(seen["items"][0]["sku"], "LAMP");
-        assert_eq!(seen["items"][0]["units"], json!(held * 10_000));
-        assert_eq!(seen["items"][0]["orders"], json!(held));
-        shop.running.until_holds_end("LAMP").await;
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn whoever_often_leaves_a_whole_product_unpaid_gets_only_a_part_of_it() {
     let (shop, orders) = Shop::open(10, "1000").await;
     for _ in 0..3 {
@@ -128,4 +104,32 @@ async fn the_merchant_sets_the_most_units_of_an_order() {
     }
     orders.settle().await;
     assert_eq!(buys(8).await.0, 201);
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn ten_unpaid_orders_at_once_leave_units_for_others() {
+        let (shop, orders) = Shop::open(100_000, "12000").await;
+        for round in ["first", "second"] {
+            let attempts = join_all((0..10).map(|_| hold(&shop, &orders, 10_000))).await;
+            let held = attempts.iter().filter(|attempt| is_held(attempt)).count();
+            assert!((1..=8).contains(&held), "{round}: {held} orders hold units");
+            let refused = attempts.iter().find(|attempt| !is_held(attempt)).unwrap();
+            assert_eq!(refused.1["held_by"], "network");
+            let free_at = refused.1["free_at"].as_str().unwrap();
+            assert!(refused.1["detail"].as_str().unwrap().contains(free_at));
+
+            let honest = shop.shopper(&orders, 3).await;
+            let bought = pay(&honest, &key(), "pm_card_visa").await.unwrap();
+            assert_eq!(bought.0, 201, "{round}: {}", bought.1);
+            // The dashboard shows what is held.
+            let seen = as_owner(&orders).read("held-stock").await;
+            assert_eq!(seen["items"][0]["sku"], "LAMP");
+            assert_eq!(seen["items"][0]["units"], json!(held * 10_000));
+            assert_eq!(seen["items"][0]["orders"], json!(held));
+            shop.running.until_holds_end("LAMP").await;
+        }
+    }
 }

@@ -95,33 +95,6 @@ async fn orders() -> Scripted {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_first_visitor_of_a_slow_shop_sees_every_picture() {
-    let slow = |asked: Asked| async move {
-        tokio::time::sleep(Duration::from_secs(1)).await;
-        answer(&asked)
-    };
-    let eu = catalog(slow).await;
-    let us = catalog(slow).await;
-    let ap = catalog(slow).await;
-    let catalogs = format!("{},{},{}", eu.address, us.address, ap.address);
-    let edge = Edge::in_front_of(&catalogs, &[]).await;
-    let base = edge.base.clone();
-    tokio::task::block_in_place(|| {
-        let mut page = Page::open();
-        page.visit(&format!("{base}/products"));
-        page.wait(
-            "the list",
-            "document.querySelectorAll('.shelf li').length == 24",
-        );
-        // The browser loads pictures below the screen only when the shopper comes near.
-        let loaded = "scrollBy(0, innerHeight), [...document.querySelectorAll('.shelf img')].filter((picture) => picture.naturalWidth).length";
-        page.wait("all pictures", &format!("({loaded}) == {GOODS}"));
-        let refused = page.run("performance.getEntriesByType('resource').filter(({responseStatus}) => responseStatus >= 400).map(({name}) => name)");
-        assert_eq!(refused, json!([]));
-    });
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_failed_picture_comes_back_or_leaves_an_empty_shelf() {
     let is_first = Arc::new(AtomicBool::new(true));
     let broken = catalog(move |asked: Asked| {
@@ -154,74 +127,6 @@ async fn a_failed_picture_comes_back_or_leaves_an_empty_shelf() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_shopper_chooses_and_adds_on_the_same_page() {
-    let catalog = catalog(|asked: Asked| async move { answer(&asked) }).await;
-    let orders = orders().await;
-    let edge = Edge::start(&catalog, &[&orders], &[], &[]).await;
-    let base = edge.base.clone();
-    tokio::task::block_in_place(|| {
-        let mut page = Page::open();
-        page.send(
-            "Emulation.setDeviceMetricsOverride",
-            json!({"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": true}),
-        );
-        page.visit(&format!("{base}/products/shirt"));
-        page.wait(
-            "the page",
-            "document.readyState == 'complete' && !!document.querySelector('.hint')",
-        );
-        assert_eq!(
-            page.run("document.querySelectorAll('[name=sku]:checked').length"),
-            0
-        );
-        // Without a size, nothing is added.
-        page.run("document.querySelector('.buy .button').click()");
-        assert_eq!(
-            page.run("document.querySelector('[name=sku]').validationMessage"),
-            "Choose a size"
-        );
-        page.run("window.isSamePage = true; document.querySelector('[value=Moss-L]').click(); document.querySelector('#quantity').value = 2; scrollTo(0, 300)");
-        page.run("document.querySelector('[name=look][value=Clay]').click()");
-        page.wait("the other color", "location.search == '?variant=Clay-L'");
-        assert_eq!(
-            page.run("document.querySelector('[name=sku]:checked').value"),
-            "Clay-L"
-        );
-        assert_eq!(page.run("document.querySelector('#quantity').value"), "2");
-        assert_eq!(page.run("document.activeElement.value"), "Clay");
-        assert_eq!(page.run("scrollY"), 300, "the page jumped");
-        page.run("document.querySelector('[name=look][value=Ink]').click()");
-        page.wait(
-            "the sold-out size",
-            "document.body.innerText.includes('L is sold out here')",
-        );
-        assert_eq!(
-            page.run("document.querySelectorAll('[name=sku]:checked').length"),
-            0
-        );
-        page.run("history.back()");
-        page.wait(
-            "the color before",
-            "document.querySelector('[name=sku]:checked')?.value == 'Clay-L'",
-        );
-        page.run("document.querySelector('.buy .button').click()");
-        page.wait(
-            "the cart at the side",
-            "!!document.querySelector('dialog[open]')",
-        );
-        let said = page.run("document.querySelector('dialog').innerText");
-        assert!(said.as_str().unwrap().contains("$84.00"), "{said}");
-        assert_eq!(page.run("isSamePage"), true);
-        assert_eq!(
-            page.run("scrollWidth = document.documentElement.scrollWidth"),
-            360
-        );
-    });
-    let added = orders.asked("/v1/cart/add");
-    assert_eq!(added.len(), 1);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn without_a_script_another_color_keeps_size_and_quantity() {
     let catalog = catalog(|asked: Asked| async move { answer(&asked) }).await;
     let edge = Edge::start(&catalog, &[], &[], &[]).await;
@@ -238,51 +143,151 @@ async fn without_a_script_another_color_keeps_size_and_quantity() {
     page.has("Choose a size");
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_product_without_images_of_variants_has_a_row_for_each_option() {
-    let mut product = shirt();
-    let mut variants = Vec::new();
-    for cloth in ["Wool", "Silk"] {
-        for mut variant in product["variants"].as_array().unwrap().clone() {
-            variant["sku"] = json!(format!("{}-{cloth}", variant["sku"].as_str().unwrap()));
-            variant["image"] = Value::Null;
-            let options = variant["options"].as_array_mut().unwrap();
-            options.push(json!({"name": "Cloth", "value": cloth}));
-            variants.push(variant);
-        }
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_shopper_chooses_and_adds_on_the_same_page() {
+        let catalog = catalog(|asked: Asked| async move { answer(&asked) }).await;
+        let orders = orders().await;
+        let edge = Edge::start(&catalog, &[&orders], &[], &[]).await;
+        let base = edge.base.clone();
+        tokio::task::block_in_place(|| {
+            let mut page = Page::open();
+            page.send(
+                "Emulation.setDeviceMetricsOverride",
+                json!({"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": true}),
+            );
+            page.visit(&format!("{base}/products/shirt"));
+            page.wait(
+                "the page",
+                "document.readyState == 'complete' && !!document.querySelector('.hint')",
+            );
+            assert_eq!(
+                page.run("document.querySelectorAll('[name=sku]:checked').length"),
+                0
+            );
+            // Without a size, nothing is added.
+            page.run("document.querySelector('.buy .button').click()");
+            assert_eq!(
+                page.run("document.querySelector('[name=sku]').validationMessage"),
+                "Choose a size"
+            );
+            page.run("window.isSamePage = true; document.querySelector('[value=Moss-L]').click(); document.querySelector('#quantity').value = 2; scrollTo(0, 300)");
+            page.run("document.querySelector('[name=look][value=Clay]').click()");
+            page.wait("the other color", "location.search == '?variant=Clay-L'");
+            assert_eq!(
+                page.run("document.querySelector('[name=sku]:checked').value"),
+                "Clay-L"
+            );
+            assert_eq!(page.run("document.querySelector('#quantity').value"), "2");
+            assert_eq!(page.run("document.activeElement.value"), "Clay");
+            assert_eq!(page.run("scrollY"), 300, "the page jumped");
+            page.run("document.querySelector('[name=look][value=Ink]').click()");
+            page.wait(
+                "the sold-out size",
+                "document.body.innerText.includes('L is sold out here')",
+            );
+            assert_eq!(
+                page.run("document.querySelectorAll('[name=sku]:checked').length"),
+                0
+            );
+            page.run("history.back()");
+            page.wait(
+                "the color before",
+                "document.querySelector('[name=sku]:checked')?.value == 'Clay-L'",
+            );
+            page.run("document.querySelector('.buy .button').click()");
+            page.wait(
+                "the cart at the side",
+                "!!document.querySelector('dialog[open]')",
+            );
+            let said = page.run("document.querySelector('dialog').innerText");
+            assert!(said.as_str().unwrap().contains("$84.00"), "{said}");
+            assert_eq!(page.run("isSamePage"), true);
+            assert_eq!(
+                page.run("scrollWidth = document.documentElement.scrollWidth"),
+                360
+            );
+        });
+        let added = orders.asked("/v1/cart/add");
+        assert_eq!(added.len(), 1);
     }
-    product["variants"] = json!(variants);
-    let options = product["options"].as_array_mut().unwrap();
-    options.push(json!({"name": "Cloth", "values": []}));
-    let catalog = catalog(move |asked: Asked| {
-        let is_product = asked.path.split('?').next() == Some("/v1/products/shirt");
-        let response = match is_product {
-            true => Json(product.clone()).into_response(),
-            false => answer(&asked),
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn the_first_visitor_of_a_slow_shop_sees_every_picture() {
+        let slow = |asked: Asked| async move {
+            tokio::time::sleep(Duration::from_secs(1)).await;
+            answer(&asked)
         };
-        async move { response }
-    })
-    .await;
-    let edge = Edge::start(&catalog, &[], &[], &[]).await;
-    tokio::task::block_in_place(|| {
-        let mut page = Page::open();
-        page.visit(&format!("{}/products/shirt", edge.base));
-        page.wait(
-            "the page",
-            "document.readyState == 'complete' && !!document.querySelector('.hint')",
-        );
-        let rows = "[...document.querySelectorAll('#choice .legend')].map((row) => row.innerText)";
-        assert_eq!(
-            page.run(rows),
-            json!(["Color: Moss", "Cloth: Wool", "Size"])
-        );
-        page.run("document.querySelector('[value=Moss-L-Wool]').click()");
-        for (name, sku) in [("Silk", "Moss-L-Silk"), ("Clay", "Clay-L-Silk")] {
-            page.run(&format!(
-                "[...document.querySelectorAll('[name=look]')].find((button) => button.innerText == '{name}').click()"
-            ));
-            page.wait(name, &format!("location.search == '?variant={sku}'"));
-            assert_eq!(page.run("document.activeElement.innerText"), name);
+        let eu = catalog(slow).await;
+        let us = catalog(slow).await;
+        let ap = catalog(slow).await;
+        let catalogs = format!("{},{},{}", eu.address, us.address, ap.address);
+        let edge = Edge::in_front_of(&catalogs, &[]).await;
+        let base = edge.base.clone();
+        tokio::task::block_in_place(|| {
+            let mut page = Page::open();
+            page.visit(&format!("{base}/products"));
+            page.wait(
+                "the list",
+                "document.querySelectorAll('.shelf li').length == 24",
+            );
+            // The browser loads pictures below the screen only when the shopper comes near.
+            let loaded = "scrollBy(0, innerHeight), [...document.querySelectorAll('.shelf img')].filter((picture) => picture.naturalWidth).length";
+            page.wait("all pictures", &format!("({loaded}) == {GOODS}"));
+            let refused = page.run("performance.getEntriesByType('resource').filter(({responseStatus}) => responseStatus >= 400).map(({name}) => name)");
+            assert_eq!(refused, json!([]));
+        });
+    }
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_product_without_images_of_variants_has_a_row_for_each_option() {
+        let mut product = shirt();
+        let mut variants = Vec::new();
+        for cloth in ["Wool", "Silk"] {
+            for mut variant in product["variants"].as_array().unwrap().clone() {
+                variant["sku"] = json!(format!("{}-{cloth}", variant["sku"].as_str().unwrap()));
+                variant["image"] = Value::Null;
+                let options = variant["options"].as_array_mut().unwrap();
+                options.push(json!({"name": "Cloth", "value": cloth}));
+                variants.push(variant);
+            }
         }
-    });
+        product["variants"] = json!(variants);
+        let options = product["options"].as_array_mut().unwrap();
+        options.push(json!({"name": "Cloth", "values": []}));
+        let catalog = catalog(move |asked: Asked| {
+            let is_product = asked.path.split('?').next() == Some("/v1/products/shirt");
+            let response = match is_product {
+                true => Json(product.clone()).into_response(),
+                false => answer(&asked),
+            };
+            async move { response }
+        })
+        .await;
+        let edge = Edge::start(&catalog, &[], &[], &[]).await;
+        tokio::task::block_in_place(|| {
+            let mut page = Page::open();
+            page.visit(&format!("{}/products/shirt", edge.base));
+            page.wait(
+                "the page",
+                "document.readyState == 'complete' && !!document.querySelector('.hint')",
+            );
+            let rows =
+                "[...document.querySelectorAll('#choice .legend')].map((row) => row.innerText)";
+            assert_eq!(
+                page.run(rows),
+                json!(["Color: Moss", "Cloth: Wool", "Size"])
+            );
+            page.run("document.querySelector('[value=Moss-L-Wool]').click()");
+            for (name, sku) in [("Silk", "Moss-L-Silk"), ("Clay", "Clay-L-Silk")] {
+                page.run(&format!(
+                    "[...document.querySelectorAll('[name=look]')].find((button) => button.innerText == '{name}').click()"
+                ));
+                page.wait(name, &format!("location.search == '?variant={sku}'"));
+                assert_eq!(page.run("document.activeElement.innerText"), name);
+            }
+        });
+    }
 }

@@ -417,25 +417,6 @@ async fn buy(edge: &Edge) -> Vec<u16> {
     statuses
 }
 
-/// The pure tests of the limits play longer rushes.
-#[tokio::test(flavor = "multi_thread")]
-async fn a_school_class_can_buy_beside_a_busy_client_of_the_same_address() {
-    let orders = checkouts::orders("eu").await;
-    let edge = Edge::start(&catalog(nothing).await, &[&orders], &[], &[]).await;
-    let busy_session = sessions::token("eu");
-    let busy = async {
-        for _ in 0..10 {
-            let ask = |_| edge.get(CART).token(&busy_session).try_send();
-            join_all((0..100).map(ask)).await;
-        }
-    };
-    let buyers = join_all((0..120).map(|_| buy(&edge)));
-    let (_, bought) = tokio::join!(busy, buyers);
-    for statuses in bought {
-        assert!(!statuses.contains(&429), "{statuses:?}");
-    }
-}
-
 /// Behind a proxy that the edge does not trust, all shoppers are one client.
 #[test]
 fn kubernetes_and_compose_trust_the_same_networks() {
@@ -462,6 +443,29 @@ proptest! {
         for peer in ["10.1.2.3", "203.0.113.9"] {
             let client = client_address::client(peer.parse().unwrap(), &headers, &trusted);
             prop_assert_eq!(client.to_string(), "203.0.113.9");
+        }
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    /// The pure tests of the limits play longer rushes.
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_school_class_can_buy_beside_a_busy_client_of_the_same_address() {
+        let orders = checkouts::orders("eu").await;
+        let edge = Edge::start(&catalog(nothing).await, &[&orders], &[], &[]).await;
+        let busy_session = sessions::token("eu");
+        let busy = async {
+            for _ in 0..10 {
+                let ask = |_| edge.get(CART).token(&busy_session).try_send();
+                join_all((0..100).map(ask)).await;
+            }
+        };
+        let buyers = join_all((0..120).map(|_| buy(&edge)));
+        let (_, bought) = tokio::join!(busy, buyers);
+        for statuses in bought {
+            assert!(!statuses.contains(&429), "{statuses:?}");
         }
     }
 }

@@ -159,25 +159,6 @@ async fn no_form_of_a_url_shows_another_shoppers_data() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_header_shows_another_shoppers_data() {
-    let shop = Shop::open().await;
-    for target in [
-        "/v1/cart",
-        "/v1/orders/1",
-        "/cart",
-        "/cart/x.css",
-        "/v1/products/lamp",
-    ] {
-        for misleading in MISLEADING {
-            for session in SESSIONS {
-                nobody_sees_another(&shop, "GET", target, session, misleading).await;
-            }
-            nobody_sees_another(&shop, "HEAD", target, SESSIONS[0], misleading).await;
-        }
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_header_of_one_client_reaches_others_through_the_cache() {
     let shop = Shop::open().await;
     let poison = [
@@ -242,4 +223,27 @@ async fn no_header_of_one_client_reaches_others_through_the_cache() {
         "{:?}",
         seen.head
     );
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn no_header_shows_another_shoppers_data() {
+        let shop = Shop::open().await;
+        for target in [
+            "/v1/cart",
+            "/v1/orders/1",
+            "/cart",
+            "/cart/x.css",
+            "/v1/products/lamp",
+        ] {
+            for misleading in MISLEADING {
+                for session in SESSIONS {
+                    nobody_sees_another(&shop, "GET", target, session, misleading).await;
+                }
+                nobody_sees_another(&shop, "HEAD", target, SESSIONS[0], misleading).await;
+            }
+        }
+    }
 }

@@ -220,20 +220,28 @@ fn check_demo(render: &str) {
     }
 }
 
-#[test]
-fn podman_gives_all_regions_the_settings() {
+fn with_podman(check: fn(&str)) {
     let tools = from_pypi(&["podman-compose==1.6.0"]);
     let render = format!(
         "export PYTHONPATH='{}'; python3 -m podman_compose --dry-run config |
          python3 -c 'import json, sys, yaml; json.dump(yaml.safe_load(sys.stdin), sys.stdout)'",
         tools.path().display()
     );
-    check_own_shop(&render);
-    check_demo(&render);
+    check(&render);
+}
+
+#[test]
+fn podman_gives_each_region_of_the_demo_its_url() {
+    with_podman(check_demo);
 }
 
 mod nightly {
-    use super::{check_demo, check_own_shop, from_conda};
+    use super::{check_demo, check_own_shop, from_conda, with_podman};
+
+    #[test]
+    fn podman_gives_all_regions_the_settings() {
+        with_podman(check_own_shop);
+    }
 
     #[test]
     fn docker_gives_all_regions_the_settings() {

@@ -2,6 +2,7 @@
 
 mod backup;
 mod drills;
+mod encrypted;
 mod faults;
 mod fresh_machine;
 mod goods;
@@ -21,6 +22,7 @@ mod postgres_versions;
 mod problems;
 mod purchase;
 mod reconcile;
+mod region_outage;
 mod seller_money;
 mod shoppers;
 mod sites;

@@ -2,14 +2,12 @@
 
 mod audit;
 mod country;
-mod encrypted;
 mod harmless;
 mod installed;
 mod launcher;
 mod membership;
 mod quickstart;
 mod real_shop;
-mod region_outage;
 mod released_shop;
 mod statements;
 mod themes_and_cards;

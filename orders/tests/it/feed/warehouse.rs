@@ -107,94 +107,98 @@ async fn pay(owner: &Staff, id: &str) {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn a_warehouse_ships_each_paid_order_once_whatever_happens_to_postgresql() {
-    let mut running = Running::start().await;
-    running.receive("MUG", "eu-1", 100).await;
-    let folder = tempfile::tempdir().unwrap();
-    std::fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).unwrap();
-    let port = free_port().unwrap();
-    let log = folder.path().join("postgres.log");
-    let start =
-        |name: &str| Postgres::start(&folder.path().join(name), port, PASSWORD, &log).unwrap();
-    let copy = |from: &str, to: &str| {
-        let mut copy = Command::new("cp");
-        copy.args(["-a", from, to]).current_dir(folder.path());
-        assert!(copy.status().unwrap().success());
-    };
-    let mut server = start("primary");
-    running.database_url = server.url(PASSWORD, "postgres");
-    let orders = running.orders(None, &[]).await;
-    let owner = as_owner(&orders);
-    let buy = async || {
-        let shopper = new_guest(&orders);
-        shopper.fill(&[("MUG", 1)]).await;
-        let order = shopper.checkout(json!({})).new_key().await.expect_success();
-        order.json()["id"].as_str().unwrap().to_owned()
-    };
-    let mut warehouse = Warehouse {
-        key: as_staff(&orders, &[Permission::Orders, Permission::Ship]),
-        cursor: None,
-        expiries: 0,
-        events: Vec::new(),
-        parcels: Vec::new(),
-    };
-    eventually("the start", async || warehouse.poll().await).await;
-    let first = buy().await;
-    pay(&owner, &first).await;
-    warehouse.until_shipped(&first).await;
+mod nightly {
+    use super::*;
 
-    // A failover without loss. The recovery records the order of the outage late.
-    stop(&mut server);
-    let late = buy().await;
-    assert_eq!(warehouse.poll().await, None);
-    copy("primary", "standby");
-    copy("primary", "lagging");
-    server = start("standby");
-    pay(&owner, &late).await;
-    warehouse.until_shipped(&late).await;
-    assert_eq!(warehouse.expiries, 0);
-    assert!(violations(&running, &warehouse.events).await.is_empty());
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_warehouse_ships_each_paid_order_once_whatever_happens_to_postgresql() {
+        let mut running = Running::start().await;
+        running.receive("MUG", "eu-1", 100).await;
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::set_permissions(folder.path(), PermissionsExt::from_mode(0o755)).unwrap();
+        let port = free_port().unwrap();
+        let log = folder.path().join("postgres.log");
+        let start =
+            |name: &str| Postgres::start(&folder.path().join(name), port, PASSWORD, &log).unwrap();
+        let copy = |from: &str, to: &str| {
+            let mut copy = Command::new("cp");
+            copy.args(["-a", from, to]).current_dir(folder.path());
+            assert!(copy.status().unwrap().success());
+        };
+        let mut server = start("primary");
+        running.database_url = server.url(PASSWORD, "postgres");
+        let orders = running.orders(None, &[]).await;
+        let owner = as_owner(&orders);
+        let buy = async || {
+            let shopper = new_guest(&orders);
+            shopper.fill(&[("MUG", 1)]).await;
+            let order = shopper.checkout(json!({})).new_key().await.expect_success();
+            order.json()["id"].as_str().unwrap().to_owned()
+        };
+        let mut warehouse = Warehouse {
+            key: as_staff(&orders, &[Permission::Orders, Permission::Ship]),
+            cursor: None,
+            expiries: 0,
+            events: Vec::new(),
+            parcels: Vec::new(),
+        };
+        eventually("the start", async || warehouse.poll().await).await;
+        let first = buy().await;
+        pay(&owner, &first).await;
+        warehouse.until_shipped(&first).await;
 
-    // The next primary lacks that order with its payment and its parcel.
-    until_acknowledged(&running, &late).await;
-    stop(&mut server);
-    server = start("lagging");
-    let path = format!("orders/{late}");
-    until("the hold", async || {
-        let order = owner.get(&path).await;
-        order.is_success() && order.json()["tags"] == json!(["held-after-restore"])
-    })
-    .await;
-    pay(&owner, &late).await;
-    eventually("the new start", async || warehouse.poll().await).await;
-    assert_eq!(warehouse.expiries, 1);
-    assert_eq!(owner.read(&path).await["order"]["parcels"], Value::Null);
-    edit(&owner, &path, json!({"tags": []})).await.expect(200);
-    warehouse.until_shipped(&late).await;
-    assert_eq!(warehouse.parcels, [first, late]);
+        // A failover without loss. The recovery records the order of the outage late.
+        stop(&mut server);
+        let late = buy().await;
+        assert_eq!(warehouse.poll().await, None);
+        copy("primary", "standby");
+        copy("primary", "lagging");
+        server = start("standby");
+        pay(&owner, &late).await;
+        warehouse.until_shipped(&late).await;
+        assert_eq!(warehouse.expiries, 0);
+        assert!(violations(&running, &warehouse.events).await.is_empty());
 
-    // Another server has other transaction ids.
-    drop(orders);
-    let restored = database("restored").await;
-    let mut dump = Command::new(postgres_client("pg_dump"));
-    dump.args(["--no-owner", &running.database_url]);
-    let mut dump = dump.stdout(Stdio::piped()).spawn().unwrap();
-    let mut restore = Command::new(postgres_client("psql"));
-    restore.args(["--quiet", "--set=ON_ERROR_STOP=1", &restored]);
-    let restore = restore.stdin(dump.stdout.take().unwrap()).output().unwrap();
-    assert!(dump.wait().unwrap().success());
-    assert!(restore.status.success(), "{restore:?}");
-    stop(&mut server);
-    running.database_url = restored;
-    let orders = running.orders(None, &[]).await;
-    let owner = as_owner(&orders);
-    assert_expired(&owner, &warehouse.cursor.unwrap(), "events_lost").await;
-    // With the first event, the relay has adopted the server.
-    let id = new_guest(&orders).buy(&[("MUG", 1)]).await;
-    running.until_event_of(&id).await;
-    let mut cursor = now(&owner).await;
-    act(&owner, &id, "cancel", json!({})).await.expect(200);
-    let events = follow(&owner, &mut cursor, "type=orders.order-cancelled.v1", 1).await;
-    assert_eq!(events[0]["subject"], id);
+        // The next primary lacks that order with its payment and its parcel.
+        until_acknowledged(&running, &late).await;
+        stop(&mut server);
+        server = start("lagging");
+        let path = format!("orders/{late}");
+        until("the hold", async || {
+            let order = owner.get(&path).await;
+            order.is_success() && order.json()["tags"] == json!(["held-after-restore"])
+        })
+        .await;
+        pay(&owner, &late).await;
+        eventually("the new start", async || warehouse.poll().await).await;
+        assert_eq!(warehouse.expiries, 1);
+        assert_eq!(owner.read(&path).await["order"]["parcels"], Value::Null);
+        edit(&owner, &path, json!({"tags": []})).await.expect(200);
+        warehouse.until_shipped(&late).await;
+        assert_eq!(warehouse.parcels, [first, late]);
+
+        // Another server has other transaction ids.
+        drop(orders);
+        let restored = database("restored").await;
+        let mut dump = Command::new(postgres_client("pg_dump"));
+        dump.args(["--no-owner", &running.database_url]);
+        let mut dump = dump.stdout(Stdio::piped()).spawn().unwrap();
+        let mut restore = Command::new(postgres_client("psql"));
+        restore.args(["--quiet", "--set=ON_ERROR_STOP=1", &restored]);
+        let restore = restore.stdin(dump.stdout.take().unwrap()).output().unwrap();
+        assert!(dump.wait().unwrap().success());
+        assert!(restore.status.success(), "{restore:?}");
+        stop(&mut server);
+        running.database_url = restored;
+        let orders = running.orders(None, &[]).await;
+        let owner = as_owner(&orders);
+        assert_expired(&owner, &warehouse.cursor.unwrap(), "events_lost").await;
+        // With the first event, the relay has adopted the server.
+        let id = new_guest(&orders).buy(&[("MUG", 1)]).await;
+        running.until_event_of(&id).await;
+        let mut cursor = now(&owner).await;
+        act(&owner, &id, "cancel", json!({})).await.expect(200);
+        let events = follow(&owner, &mut cursor, "type=orders.order-cancelled.v1", 1).await;
+        assert_eq!(events[0]["subject"], id);
+    }
 }

@@ -323,63 +323,6 @@ struct Before {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn staff_repeat_what_postgresql_has_lost_and_nothing_doubles() {
-    let mut world = World::open().await;
-    let before = world.work_and_fail(true, false).await;
-    world.process = world.shop.orders(None).await;
-    let listed = world.until_held().await;
-    for work in before
-        .lost_work
-        .iter()
-        .filter(|work| work.command == "ship")
-    {
-        assert!(listed.contains(&work.order), "{work:?}");
-        assert_eq!(world.attempt(work).await, 409, "{work:?} ships twice");
-    }
-    for order in &world.orders {
-        world.until_paid(order).await;
-    }
-    let items = Vec::from_iter(listed.lines().map(|id| json!({"id": id})));
-    if !items.is_empty() {
-        let release =
-            json!({"action": "tag", "values": {"remove": [HOLD_TAG, REPEAT_TAG]}, "items": items});
-        world.staff().command("orders/batch", release).await;
-    }
-    for work in &before.lost_work {
-        assert_eq!(world.attempt(work).await, 200, "{work:?}");
-    }
-    let resumed = resume(&world.shop.running, &["--skip-numbers", "100"]);
-    assert_eq!(resumed.0, Some(0));
-    world.process.settle().await;
-    assert_eq!(world.books().await, before.books);
-    world.repeats_no_number(&before).await;
-
-    // A second loss, of one sale. What staff have repeated is not asked of them again.
-    world.process.kill();
-    let old_database = copy(&world.shop.running).await;
-    world.process = world.shop.orders(None).await;
-    let shopper = new_guest(&world.process);
-    shopper.fill(&[("KEY", 1)]).await;
-    let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
-    super::until_acknowledged(&world.shop.running, order_of(&bought)).await;
-    world.process.kill();
-    world.shop.running.database_url = old_database;
-    world.process = world.shop.orders(None).await;
-    let running = &world.shop.running;
-    let has_second_loss = async || running.count("database_loss").await == 2;
-    until("the second comparison", has_second_loss).await;
-    world.until_held().await;
-    for order in before.books.orders.keys() {
-        let shown = world.staff().read(&format!("orders/{order}")).await;
-        let tags = shown["tags"].as_array();
-        assert!(
-            tags.is_none_or(|tags| !tags.contains(&json!(REPEAT_TAG))),
-            "{shown}"
-        );
-    }
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn the_inventory_gets_back_all_that_it_has_lost() {
     let mut world = World::open().await;
     let before = world.work_and_fail(false, true).await;
@@ -440,5 +383,65 @@ async fn after_a_loss_in_both_stores_the_shop_waits_for_an_operator() {
         });
         let balance = stock.await.map_or(0, |stock| stock.available());
         assert_eq!(balance, 0, "{known}");
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn staff_repeat_what_postgresql_has_lost_and_nothing_doubles() {
+        let mut world = World::open().await;
+        let before = world.work_and_fail(true, false).await;
+        world.process = world.shop.orders(None).await;
+        let listed = world.until_held().await;
+        for work in before
+            .lost_work
+            .iter()
+            .filter(|work| work.command == "ship")
+        {
+            assert!(listed.contains(&work.order), "{work:?}");
+            assert_eq!(world.attempt(work).await, 409, "{work:?} ships twice");
+        }
+        for order in &world.orders {
+            world.until_paid(order).await;
+        }
+        let items = Vec::from_iter(listed.lines().map(|id| json!({"id": id})));
+        if !items.is_empty() {
+            let release = json!({"action": "tag", "values": {"remove": [HOLD_TAG, REPEAT_TAG]}, "items": items});
+            world.staff().command("orders/batch", release).await;
+        }
+        for work in &before.lost_work {
+            assert_eq!(world.attempt(work).await, 200, "{work:?}");
+        }
+        let resumed = resume(&world.shop.running, &["--skip-numbers", "100"]);
+        assert_eq!(resumed.0, Some(0));
+        world.process.settle().await;
+        assert_eq!(world.books().await, before.books);
+        world.repeats_no_number(&before).await;
+
+        // A second loss, of one sale. What staff have repeated is not asked of them again.
+        world.process.kill();
+        let old_database = copy(&world.shop.running).await;
+        world.process = world.shop.orders(None).await;
+        let shopper = new_guest(&world.process);
+        shopper.fill(&[("KEY", 1)]).await;
+        let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
+        crate::rewind::until_acknowledged(&world.shop.running, order_of(&bought)).await;
+        world.process.kill();
+        world.shop.running.database_url = old_database;
+        world.process = world.shop.orders(None).await;
+        let running = &world.shop.running;
+        let has_second_loss = async || running.count("database_loss").await == 2;
+        until("the second comparison", has_second_loss).await;
+        world.until_held().await;
+        for order in before.books.orders.keys() {
+            let shown = world.staff().read(&format!("orders/{order}")).await;
+            let tags = shown["tags"].as_array();
+            assert!(
+                tags.is_none_or(|tags| !tags.contains(&json!(REPEAT_TAG))),
+                "{shown}"
+            );
+        }
     }
 }

@@ -158,35 +158,6 @@ async fn an_edge_gets_a_certificate_and_renews_it() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_missing_record_blocks_no_other_name_and_a_missing_twin_is_no_error() {
-    let authority = Authority::start(DAY_S);
-    let folder = tempfile::tempdir().unwrap();
-    let combined = store_combined(&folder.path().join(COMBINED_FILE), 25);
-    authority.pebble.set_resolvable(ADMIN, false).await;
-    authority.pebble.set_resolvable(WWW, false).await;
-    let edge = authority
-        .edge(&folder, &[SHOP, ADMIN], authority.http)
-        .await;
-    let status = run_job(&edge).await;
-    assert_eq!(status["state"], "failing");
-    let error = status["error"].as_str().unwrap();
-    assert!(error.starts_with("admin.shop.example: "), "{error}");
-    certified(&edge, &folder, SHOP).await;
-    assert!(connect(&edge, ADMIN, &combined).await.is_some());
-
-    authority.pebble.set_resolvable(ADMIN, true).await;
-    assert_eq!(run_job(&edge).await["state"], "running");
-    certified(&edge, &folder, ADMIN).await;
-    assert!(stored(&folder, WWW).is_none());
-
-    authority.pebble.set_resolvable(WWW, true).await;
-    run_job(&edge).await;
-    let stream = certified(&edge, &folder, WWW).await;
-    assert_redirects(&ask(stream, WWW).await, SHOP);
-    assert_redirects(&ask_in_plaintext(authority.http, WWW).await, SHOP);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_released_certificate_serves_until_it_is_due() {
     let authority = Authority::start(DAY_S);
     let folder = tempfile::tempdir().unwrap();
@@ -215,4 +186,37 @@ async fn one_edge_answers_the_challenges_of_another_for_a_shop_at_www() {
     certified(&second, &folders[1], WWW).await;
     let stream = certified(&second, &folders[1], SHOP).await;
     assert_redirects(&ask(stream, SHOP).await, WWW);
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_missing_record_blocks_no_other_name_and_a_missing_twin_is_no_error() {
+        let authority = Authority::start(DAY_S);
+        let folder = tempfile::tempdir().unwrap();
+        let combined = store_combined(&folder.path().join(COMBINED_FILE), 25);
+        authority.pebble.set_resolvable(ADMIN, false).await;
+        authority.pebble.set_resolvable(WWW, false).await;
+        let edge = authority
+            .edge(&folder, &[SHOP, ADMIN], authority.http)
+            .await;
+        let status = run_job(&edge).await;
+        assert_eq!(status["state"], "failing");
+        let error = status["error"].as_str().unwrap();
+        assert!(error.starts_with("admin.shop.example: "), "{error}");
+        certified(&edge, &folder, SHOP).await;
+        assert!(connect(&edge, ADMIN, &combined).await.is_some());
+
+        authority.pebble.set_resolvable(ADMIN, true).await;
+        assert_eq!(run_job(&edge).await["state"], "running");
+        certified(&edge, &folder, ADMIN).await;
+        assert!(stored(&folder, WWW).is_none());
+
+        authority.pebble.set_resolvable(WWW, true).await;
+        run_job(&edge).await;
+        let stream = certified(&edge, &folder, WWW).await;
+        assert_redirects(&ask(stream, WWW).await, SHOP);
+        assert_redirects(&ask_in_plaintext(authority.http, WWW).await, SHOP);
+    }
 }

@@ -72,27 +72,6 @@ async fn stop(mut edge: Edge) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_rolling_restart_of_two_edges_loses_no_request() {
-    let origin = Origin::start().await;
-    let mut one = Edge::start(&origin, &[]).await;
-    let mut two = Edge::start(&origin, &[]).await;
-    let (seen, callers) = callers(32, &[one.address, two.address]);
-    for _ in 0..2 {
-        for edge in [&mut one, &mut two] {
-            goes_on(&seen).await;
-            let next = Edge::start(&origin, &[]).await;
-            let address = edge.address;
-            stop(std::mem::replace(edge, next)).await;
-            *edge = Edge::start_at(&origin, address, &[]).await;
-        }
-    }
-    goes_on(&seen).await;
-    seen.over.store(true, Ordering::Relaxed);
-    callers.join_all().await;
-    assert_eq!(seen.lost.load(Ordering::Relaxed), 0);
-}
-
-#[tokio::test(flavor = "multi_thread")]
 async fn a_new_edge_takes_over_the_port_without_refused_connections() {
     let origin = Origin::start().await;
     let mut edge = Edge::start(&origin, &[]).await;
@@ -174,4 +153,29 @@ async fn a_stopping_edge_answers_requests_that_use_connections_of_another_thread
     .await;
     origin.held.add_permits(1);
     assert!(until_closed(&mut second).await.starts_with("HTTP/1.1 200 "));
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread")]
+    async fn a_rolling_restart_of_two_edges_loses_no_request() {
+        let origin = Origin::start().await;
+        let mut one = Edge::start(&origin, &[]).await;
+        let mut two = Edge::start(&origin, &[]).await;
+        let (seen, callers) = callers(32, &[one.address, two.address]);
+        for _ in 0..2 {
+            for edge in [&mut one, &mut two] {
+                goes_on(&seen).await;
+                let next = Edge::start(&origin, &[]).await;
+                let address = edge.address;
+                stop(std::mem::replace(edge, next)).await;
+                *edge = Edge::start_at(&origin, address, &[]).await;
+            }
+        }
+        goes_on(&seen).await;
+        seen.over.store(true, Ordering::Relaxed);
+        callers.join_all().await;
+        assert_eq!(seen.lost.load(Ordering::Relaxed), 0);
+    }
 }

@@ -71,47 +71,51 @@ async fn buy(api: &Api, nth: usize, coupon: &str) -> usize {
     panic!("shopper {nth} could not buy anything")
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_coupon_works_a_hundred_times_while_the_leader_is_killed() {
-    let running = Running::exclusive().await;
-    running.sell(&lamps("coupon")).await;
-    receive(&running, "SALE-coupon", u32::try_from(SHOPPERS).unwrap()).await;
-    let id = format!("half-{}", new_tag());
-    create_discount(&running, &id).await;
-    let api = Api::new(&running);
-    let shopper = api.guest(0, "SALE-coupon", 1).await;
-    eventually("the coupon to work", async || {
-        tokio::time::sleep(BETWEEN_GUESSES).await;
-        if_success(shopper.post("/v1/cart/coupons", json!({"code": id}))).await
-    })
-    .await;
+mod nightly {
+    use super::*;
 
-    let mut shoppers = futures_util::stream::iter(0..SHOPPERS)
-        .map(|nth| buy(&api, nth, &id))
-        .buffer_unordered(MAX_CONCURRENCY);
-    let mut bought = 0;
-    let mut discounted = 0;
-    let mut leader = String::new();
-    while let Some(discounts) = shoppers.next().await {
-        (bought, discounted) = (bought + 1, discounted + discounts);
-        if bought == COUPONS as usize / 2 {
-            leader = running.leader().await;
-            running.kill(&leader).await;
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_coupon_works_a_hundred_times_while_the_leader_is_killed() {
+        let running = Running::exclusive().await;
+        running.sell(&lamps("coupon")).await;
+        receive(&running, "SALE-coupon", u32::try_from(SHOPPERS).unwrap()).await;
+        let id = format!("half-{}", new_tag());
+        create_discount(&running, &id).await;
+        let api = Api::new(&running);
+        let shopper = api.guest(0, "SALE-coupon", 1).await;
+        eventually("the coupon to work", async || {
+            tokio::time::sleep(BETWEEN_GUESSES).await;
+            if_success(shopper.post("/v1/cart/coupons", json!({"code": id}))).await
+        })
+        .await;
+
+        let mut shoppers = futures_util::stream::iter(0..SHOPPERS)
+            .map(|nth| buy(&api, nth, &id))
+            .buffer_unordered(MAX_CONCURRENCY);
+        let mut bought = 0;
+        let mut discounted = 0;
+        let mut leader = String::new();
+        while let Some(discounts) = shoppers.next().await {
+            (bought, discounted) = (bought + 1, discounted + discounts);
+            if bought == COUPONS as usize / 2 {
+                leader = running.leader().await;
+                running.kill(&leader).await;
+            }
         }
+        running.start_process(&leader).await;
+        stores_agree(&running).await;
+        let coupon = format!("coupon:{id}");
+        let stock = audit::read(&running.topology()).await.unwrap().stock[coupon.as_str()];
+        assert_eq!(stock.received, u64::from(COUPONS));
+        assert_eq!(stock.sold, u64::from(COUPONS));
+        assert_eq!(stock.on_hand, 0);
+        assert_eq!(
+            audit::orders_of(&running.topology(), &coupon)
+                .await
+                .unwrap()
+                .len(),
+            COUPONS as usize
+        );
+        assert_eq!(discounted, COUPONS as usize);
     }
-    running.start_process(&leader).await;
-    stores_agree(&running).await;
-    let coupon = format!("coupon:{id}");
-    let stock = audit::read(&running.topology()).await.unwrap().stock[coupon.as_str()];
-    assert_eq!(stock.received, u64::from(COUPONS));
-    assert_eq!(stock.sold, u64::from(COUPONS));
-    assert_eq!(stock.on_hand, 0);
-    assert_eq!(
-        audit::orders_of(&running.topology(), &coupon)
-            .await
-            .unwrap()
-            .len(),
-        COUPONS as usize
-    );
-    assert_eq!(discounted, COUPONS as usize);
 }

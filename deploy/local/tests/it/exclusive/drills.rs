@@ -127,61 +127,65 @@ async fn recorded(request: impl Fn() -> Request) -> Value {
     .await
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_drill_finds_a_sold_unit_that_a_count_offers_again() {
-    let running = Running::exclusive().await;
-    let folder = tempfile::tempdir().unwrap();
-    let out = folder.path().to_str().unwrap();
-    let file = format!("{out}/stocktake.toml");
-    std::fs::write(&file, STOCKTAKE).unwrap();
-    let mut command = running.chaos(&["run", &file, "--out", out]);
-    let drill = Drill(command.stdout(Stdio::null()).spawn().unwrap());
-    let run = eventually("the folder of the run", async || {
-        let mut paths = std::fs::read_dir(out)
-            .unwrap()
-            .map(|entry| entry.unwrap().path());
-        paths.find(|path| path.join("shop.jsonl").exists())
-    })
-    .await;
-    let sku = eventually("a count after a parcel", async || {
-        sku_counted_after_a_parcel(history_so_far(&run))
-    })
-    .await;
-    let sound = shelf(&history_so_far(&run));
-    assert_eq!(sound.outcome, Outcome::Pass, "{sound:?}");
+mod nightly {
+    use super::*;
 
-    // The shop forgets a committed unit: it books a parcel that nobody takes off the shelf.
-    let api = Api::new(&running);
-    let shopper = api.register().await;
-    shopper.add(&sku, 1).await.expect(200);
-    let order = recorded(|| shopper.checkout(json!({})).key(&sku)).await;
-    let id = order["id"].as_str().unwrap();
-    let staff = running.staff(ProcessKind::Orders);
-    for (command, body) in [
-        ("allocate", json!({})),
-        ("ship", json!({"carrier": "Post"})),
-    ] {
-        recorded(|| {
-            staff
-                .post(&format!("orders/{id}/{command}"), &body)
-                .key(format!("{command}-{id}"))
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_drill_finds_a_sold_unit_that_a_count_offers_again() {
+        let running = Running::exclusive().await;
+        let folder = tempfile::tempdir().unwrap();
+        let out = folder.path().to_str().unwrap();
+        let file = format!("{out}/stocktake.toml");
+        std::fs::write(&file, STOCKTAKE).unwrap();
+        let mut command = running.chaos(&["run", &file, "--out", out]);
+        let drill = Drill(command.stdout(Stdio::null()).spawn().unwrap());
+        let run = eventually("the folder of the run", async || {
+            let mut paths = std::fs::read_dir(out)
+                .unwrap()
+                .map(|entry| entry.unwrap().path());
+            paths.find(|path| path.join("shop.jsonl").exists())
         })
         .await;
-    }
-    eventually("the next count", async || {
-        shelf(&history_so_far(&run)).violations.pop()
-    })
-    .await;
-    drop(drill);
+        let sku = eventually("a count after a parcel", async || {
+            sku_counted_after_a_parcel(history_so_far(&run))
+        })
+        .await;
+        let sound = shelf(&history_so_far(&run));
+        assert_eq!(sound.outcome, Outcome::Pass, "{sound:?}");
 
-    let checks = Run::read(&run.join("run.json")).unwrap().checks;
-    let verdict = checks.iter().find(|of| of.check == SHELF).unwrap();
-    assert_eq!(verdict.outcome, Outcome::Fail);
-    assert!(
-        verdict.violations[0]
-            .what
-            .starts_with("offered_beyond_shelf"),
-        "{verdict:?}"
-    );
-    stores_agree(&running).await;
+        // The shop forgets a committed unit: it books a parcel that nobody takes off the shelf.
+        let api = Api::new(&running);
+        let shopper = api.register().await;
+        shopper.add(&sku, 1).await.expect(200);
+        let order = recorded(|| shopper.checkout(json!({})).key(&sku)).await;
+        let id = order["id"].as_str().unwrap();
+        let staff = running.staff(ProcessKind::Orders);
+        for (command, body) in [
+            ("allocate", json!({})),
+            ("ship", json!({"carrier": "Post"})),
+        ] {
+            recorded(|| {
+                staff
+                    .post(&format!("orders/{id}/{command}"), &body)
+                    .key(format!("{command}-{id}"))
+            })
+            .await;
+        }
+        eventually("the next count", async || {
+            shelf(&history_so_far(&run)).violations.pop()
+        })
+        .await;
+        drop(drill);
+
+        let checks = Run::read(&run.join("run.json")).unwrap().checks;
+        let verdict = checks.iter().find(|of| of.check == SHELF).unwrap();
+        assert_eq!(verdict.outcome, Outcome::Fail);
+        assert!(
+            verdict.violations[0]
+                .what
+                .starts_with("offered_beyond_shelf"),
+            "{verdict:?}"
+        );
+        stores_agree(&running).await;
+    }
 }

@@ -166,44 +166,50 @@ async fn sign_ins_and_reviews_cross_the_distance_once() {
     assert_eq!(sql(&running, "accounts", &home), "ap");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn each_region_opens_every_page_by_itself() {
-    let running = Running::exclusive().await;
-    running.sell(&lamps("far")).await;
-    let topology = running.topology();
-    let api = Api::new(&running);
-    let routes = public_routes(&api).await;
-    let proxy = link_proxy(&running);
-    // The inventory's leader decides about the stock for all regions, so these links stay as they
-    // are. Heartbeats over longer distances would need other settings.
-    let between = |link: &&Link| {
-        let ends = [&link.from, &link.to];
-        link.from_region != link.to_region && !ends.iter().any(|end| end.starts_with("inventory"))
-    };
-    let far: Vec<&Link> = topology.links.iter().filter(between).collect();
-    let names = |links: &[&Link]| links.iter().map(|link| link.name.clone()).collect();
-    let latency = Condition::both_ways(Impairment {
-        latency_us: u64::try_from(ONE_WAY.as_micros()).unwrap(),
-        ..Impairment::default()
-    });
-    impair(&proxy, "far", names(&far), latency).await;
-    cancel_from_afar(&api).await;
-    let mut buyers = buy(&running);
-    for region in 0..3 {
-        open_all(&running, &api, region, &routes, "with PostgreSQL").await;
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn each_region_opens_every_page_by_itself() {
+        let running = Running::exclusive().await;
+        running.sell(&lamps("far")).await;
+        let topology = running.topology();
+        let api = Api::new(&running);
+        let routes = public_routes(&api).await;
+        let proxy = link_proxy(&running);
+        // The inventory's leader decides about the stock for all regions, so these links stay as they
+        // are. Heartbeats over longer distances would need other settings.
+        let between = |link: &&Link| {
+            let ends = [&link.from, &link.to];
+            link.from_region != link.to_region
+                && !ends.iter().any(|end| end.starts_with("inventory"))
+        };
+        let far: Vec<&Link> = topology.links.iter().filter(between).collect();
+        let names = |links: &[&Link]| links.iter().map(|link| link.name.clone()).collect();
+        let latency = Condition::both_ways(Impairment {
+            latency_us: u64::try_from(ONE_WAY.as_micros()).unwrap(),
+            ..Impairment::default()
+        });
+        impair(&proxy, "far", names(&far), latency).await;
+        cancel_from_afar(&api).await;
+        let mut buyers = buy(&running);
+        for region in 0..3 {
+            open_all(&running, &api, region, &routes, "with PostgreSQL").await;
+        }
+        running.kill("postgres").await;
+        for region in 0..3 {
+            open_all(&running, &api, region, &routes, "without PostgreSQL").await;
+        }
+        running.start_process("postgres").await;
+        // A request to another region would now never return.
+        let of_ap =
+            |link: &&&Link| [&link.from_region, &link.to_region].contains(&&"ap".to_owned());
+        let cut: Vec<&Link> = far.iter().filter(of_ap).copied().collect();
+        impair(&proxy, "cut", names(&cut), Condition::cut()).await;
+        open_all(&running, &api, 2, &routes, "without the other regions").await;
+        buyers.shutdown().await;
+        proxy.heal("cut").await.unwrap();
+        proxy.heal("far").await.unwrap();
+        api.at(2).get("/products/calm-far").await.expect(200);
     }
-    running.kill("postgres").await;
-    for region in 0..3 {
-        open_all(&running, &api, region, &routes, "without PostgreSQL").await;
-    }
-    running.start_process("postgres").await;
-    // A request to another region would now never return.
-    let of_ap = |link: &&&Link| [&link.from_region, &link.to_region].contains(&&"ap".to_owned());
-    let cut: Vec<&Link> = far.iter().filter(of_ap).copied().collect();
-    impair(&proxy, "cut", names(&cut), Condition::cut()).await;
-    open_all(&running, &api, 2, &routes, "without the other regions").await;
-    buyers.shutdown().await;
-    proxy.heal("cut").await.unwrap();
-    proxy.heal("far").await.unwrap();
-    api.at(2).get("/products/calm-far").await.expect(200);
 }

@@ -60,21 +60,6 @@ async fn assert_flat_memory(running: &Running, work: impl Future<Output = ()>) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_dashboard_takes_a_file_of_several_parts() {
-    let running = Running::exclusive().await;
-    let dashboard = Dashboard::open(&running).await;
-    let file = orders(17);
-    assert_flat_memory(&running, async {
-        let (path, _) = dashboard
-            .preview_export("/imported-orders/import", &file)
-            .await;
-        let result = dashboard.apply_export(&path, &[]).await;
-        assert_has(&result, &["2,176 orders imported"]);
-    })
-    .await;
-}
-
 mod nightly {
     use super::*;
 
@@ -105,6 +90,21 @@ mod nightly {
         assert_flat_memory(&running, async {
             import(&staff, "customers/import", customers).await;
             import(&staff, "imported-orders/import", orders(MIB)).await;
+        })
+        .await;
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_dashboard_takes_a_file_of_several_parts() {
+        let running = Running::exclusive().await;
+        let dashboard = Dashboard::open(&running).await;
+        let file = orders(17);
+        assert_flat_memory(&running, async {
+            let (path, _) = dashboard
+                .preview_export("/imported-orders/import", &file)
+                .await;
+            let result = dashboard.apply_export(&path, &[]).await;
+            assert_has(&result, &["2,176 orders imported"]);
         })
         .await;
     }

@@ -55,56 +55,6 @@ fn press(page: &mut Page, selector: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_follows_the_loss_and_the_return_of_eu() {
-    let running = Running::exclusive().await;
-    running.sell(&lamps("live")).await;
-    let us = &running.edges()[1..2];
-    let live = Live::start(&running, &["live", "--controls", "--fault-time", "5m"]);
-    let page = &mut Page::open();
-    let phone = json!({"width": 360, "height": 800, "deviceScaleFactor": 1, "mobile": false});
-    page.send("Emulation.setDeviceMetricsOverride", phone);
-    page.visit(&live.url);
-    sees(page, "[data-key=eu] .health", "selling");
-    sees(page, "#primary", "^eu$");
-
-    press(page, "[data-key=eu] [data-action=kill-region]");
-    sees(page, "[data-key=eu] .health", "down");
-    sees(page, "#faults", "^region eu: killed$");
-    sees(page, "#leader", r"^(us|ap), term \d+$");
-    sees(page, "#primary", "unreachable");
-    sees(page, "[data-key=us] .health", "selling");
-    let shopper = eventually("a cart in us", async || {
-        Shopper::guest(reqwest::Client::new(), &us[0], ("CALM-live", 1))
-            .await
-            .ok()
-    })
-    .await;
-    let heard = shopper
-        .check_out_until_known(us, 0, "checkout-on-the-live-page", 6)
-        .await;
-    assert!(matches!(heard, CheckoutResult::Accepted(_)), "{heard:?}");
-    page.wait(
-        "a bar for 202",
-        r#"!!document.querySelector('[data-key=us] rect.accepted:not([height="0"])')"#,
-    );
-    sees(page, "#waiting", "^[1-9]");
-    assert_eq!(
-        page.run("document.documentElement.scrollWidth <= innerWidth"),
-        true
-    );
-
-    press(page, "[data-action=heal]");
-    sees(page, "#faults", "none");
-    sees(page, "[data-key=eu] .health", "selling");
-    sees(page, "#primary", "^eu$");
-    sees(page, "#waiting", "^0$");
-    sees(page, "#tasks .result", "done");
-    drop(live);
-    sees(page, "#offline", "No connection");
-    stores_agree(&running).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn buttons_need_the_token_and_the_flag() {
     let running = Running::exclusive().await;
     let file_as_drill = json!({"action": "drill", "name": "own.toml"});
@@ -119,5 +69,59 @@ async fn buttons_need_the_token_and_the_flag() {
         act().token(token).await.expect(refusal);
         let shown = status().token(token).await.json();
         assert_eq!(shown["controls"].is_null(), refusal == 403);
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn the_page_follows_the_loss_and_the_return_of_eu() {
+        let running = Running::exclusive().await;
+        running.sell(&lamps("live")).await;
+        let us = &running.edges()[1..2];
+        let live = Live::start(&running, &["live", "--controls", "--fault-time", "5m"]);
+        let page = &mut Page::open();
+        let phone = json!({"width": 360, "height": 800, "deviceScaleFactor": 1, "mobile": false});
+        page.send("Emulation.setDeviceMetricsOverride", phone);
+        page.visit(&live.url);
+        sees(page, "[data-key=eu] .health", "selling");
+        sees(page, "#primary", "^eu$");
+
+        press(page, "[data-key=eu] [data-action=kill-region]");
+        sees(page, "[data-key=eu] .health", "down");
+        sees(page, "#faults", "^region eu: killed$");
+        sees(page, "#leader", r"^(us|ap), term \d+$");
+        sees(page, "#primary", "unreachable");
+        sees(page, "[data-key=us] .health", "selling");
+        let shopper = eventually("a cart in us", async || {
+            Shopper::guest(reqwest::Client::new(), &us[0], ("CALM-live", 1))
+                .await
+                .ok()
+        })
+        .await;
+        let heard = shopper
+            .check_out_until_known(us, 0, "checkout-on-the-live-page", 6)
+            .await;
+        assert!(matches!(heard, CheckoutResult::Accepted(_)), "{heard:?}");
+        page.wait(
+            "a bar for 202",
+            r#"!!document.querySelector('[data-key=us] rect.accepted:not([height="0"])')"#,
+        );
+        sees(page, "#waiting", "^[1-9]");
+        assert_eq!(
+            page.run("document.documentElement.scrollWidth <= innerWidth"),
+            true
+        );
+
+        press(page, "[data-action=heal]");
+        sees(page, "#faults", "none");
+        sees(page, "[data-key=eu] .health", "selling");
+        sees(page, "#primary", "^eu$");
+        sees(page, "#waiting", "^0$");
+        sees(page, "#tasks .result", "done");
+        drop(live);
+        sees(page, "#offline", "No connection");
+        stores_agree(&running).await;
     }
 }

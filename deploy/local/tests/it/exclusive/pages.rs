@@ -5,14 +5,12 @@ mod two_tabs;
 
 use crate::{
     running::Running,
-    screen::{DESKTOP, PHONE, Screen},
+    screen::{PHONE, Screen},
     tour,
 };
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_page_fits_is_light_and_stays_still_on_a_phone_and_a_desktop() {
+async fn every_page_fits_is_light_and_stays_still_on_a_phone() {
     let running = Running::exclusive().await;
-    for width in [PHONE, DESKTOP] {
-        tour::take(&running, &mut Screen::open(&running, width, "")).await;
-    }
+    tour::take(&running, &mut Screen::open(&running, PHONE, "")).await;
 }

@@ -119,87 +119,91 @@ async fn answer_the_checklist(running: &Running, dashboard: &Dashboard) {
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_us_shop_shows_nothing_of_another_country() {
-    ensure_packages(&[PDF_TO_TEXT], |text| eprintln!("{text}")).unwrap();
-    let mut shop = Initialized::new();
-    shop.user
-        .fails("init --country Atlantis", 2, "must be a country");
-    shop.user
-        .succeeds("init --shop-name Lamps --domain shop.example --country us");
-    shop.configure();
-    let running = shop.up().await;
-    let dashboard = Dashboard::open(&running).await;
-    answer_the_checklist(&running, &dashboard).await;
+mod nightly {
+    use super::*;
 
-    running.sell(&lamps("us")).await;
-    let api = Api::new(&running);
-    let shopper = api.guest(0, "CALM-us", 1).await;
-    let browser = with_session(&shopper);
-    let (mut found, pages) = crawl(
-        &browser,
-        &["/", "/products", "/cart", "/checkout", "/delivery"],
-    )
-    .await;
-    assert!(pages.contains("/checkout"), "{pages:?}");
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_new_us_shop_shows_nothing_of_another_country() {
+        ensure_packages(&[PDF_TO_TEXT], |text| eprintln!("{text}")).unwrap();
+        let mut shop = Initialized::new();
+        shop.user
+            .fails("init --country Atlantis", 2, "must be a country");
+        shop.user
+            .succeeds("init --shop-name Lamps --domain shop.example --country us");
+        shop.configure();
+        let running = shop.up().await;
+        let dashboard = Dashboard::open(&running).await;
+        answer_the_checklist(&running, &dashboard).await;
 
-    let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Austin", "region": "TX",
-        "postal_code": "78701", "country": "US"});
-    let fields = json!({"contact": {"email": EMAIL}, "delivery_address": address, "payment_method": "pm_card_visa"});
-    let order = shopper
-        .checkout(fields)
-        .new_key()
-        .await
-        .expect_success()
-        .json();
-    let order = format!("/orders/{}", order["id"].as_str().unwrap());
-    running.settle().await;
-    let page = dashboard.page(&order).await;
-    assert_has(&page, &["value=\"USPS\""]);
-    found.extend(foreign_words(&order, &page));
-    let parcel = json!({"carrier": "USPS", "tracking": "9400100000000000000000"});
-    let staff = running.staff(ProcessKind::Orders);
-    staff
-        .command(&format!("{}/ship", &order[1..]), parcel)
+        running.sell(&lamps("us")).await;
+        let api = Api::new(&running);
+        let shopper = api.guest(0, "CALM-us", 1).await;
+        let browser = with_session(&shopper);
+        let (mut found, pages) = crawl(
+            &browser,
+            &["/", "/products", "/cart", "/checkout", "/delivery"],
+        )
         .await;
-    let page = browser.get(&order).await.expect(200).text;
-    assert_has(&page, &["https://tools.usps.com/"]);
-    found.extend(foreign_words(&order, &page));
+        assert!(pages.contains("/checkout"), "{pages:?}");
 
-    let mailbox = Client::new(&shop.mailbox);
-    let messages = eventually("the e-mails about order and parcel", async || {
-        Some(inbox(&mailbox, EMAIL).await).filter(|messages| messages.len() >= 2)
-    })
-    .await;
-    for message in messages {
-        found.extend(foreign_words("e-mail", &message.to_string()));
+        let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Austin", "region": "TX",
+            "postal_code": "78701", "country": "US"});
+        let fields = json!({"contact": {"email": EMAIL}, "delivery_address": address, "payment_method": "pm_card_visa"});
+        let order = shopper
+            .checkout(fields)
+            .new_key()
+            .await
+            .expect_success()
+            .json();
+        let order = format!("/orders/{}", order["id"].as_str().unwrap());
+        running.settle().await;
+        let page = dashboard.page(&order).await;
+        assert_has(&page, &["value=\"USPS\""]);
+        found.extend(foreign_words(&order, &page));
+        let parcel = json!({"carrier": "USPS", "tracking": "9400100000000000000000"});
+        let staff = running.staff(ProcessKind::Orders);
+        staff
+            .command(&format!("{}/ship", &order[1..]), parcel)
+            .await;
+        let page = browser.get(&order).await.expect(200).text;
+        assert_has(&page, &["https://tools.usps.com/"]);
+        found.extend(foreign_words(&order, &page));
+
+        let mailbox = Client::new(&shop.mailbox);
+        let messages = eventually("the e-mails about order and parcel", async || {
+            Some(inbox(&mailbox, EMAIL).await).filter(|messages| messages.len() >= 2)
+        })
+        .await;
+        for message in messages {
+            found.extend(foreign_words("e-mail", &message.to_string()));
+        }
+
+        let cookie = format!("staff={}", api_key(&running).await);
+        let admin = running
+            .client(ProcessKind::Admin)
+            .with_header("cookie", cookie);
+        let (of_dashboard, pages) = crawl(&admin, &["/"]).await;
+        found.extend(of_dashboard);
+        for path in [
+            "/settings/markets/default",
+            "/settings/shipping/standard",
+            "/accounting",
+        ] {
+            assert!(pages.contains(path), "{path}: {pages:?}");
+        }
+
+        let document = format!("/admin/v1{order}/documents/invoice");
+        found.extend(foreign_words(&document, &dashboard.page(&document).await));
+        let file = shop.user.home.path().join("receipt.pdf");
+        let pdf = admin.get(&format!("{document}.pdf")).await.expect(200);
+        fs::write(&file, &pdf.bytes).unwrap();
+        let read = Command::new(PDF_TO_TEXT.program)
+            .arg(&file)
+            .arg("-")
+            .output();
+        let text = String::from_utf8(read.unwrap().stdout).unwrap();
+        assert_has(&text, &["Lamps LLC"]);
+        found.extend(foreign_words("PDF", &text));
+        assert_eq!(found, [""; 0]);
     }
-
-    let cookie = format!("staff={}", api_key(&running).await);
-    let admin = running
-        .client(ProcessKind::Admin)
-        .with_header("cookie", cookie);
-    let (of_dashboard, pages) = crawl(&admin, &["/"]).await;
-    found.extend(of_dashboard);
-    for path in [
-        "/settings/markets/default",
-        "/settings/shipping/standard",
-        "/accounting",
-    ] {
-        assert!(pages.contains(path), "{path}: {pages:?}");
-    }
-
-    let document = format!("/admin/v1{order}/documents/invoice");
-    found.extend(foreign_words(&document, &dashboard.page(&document).await));
-    let file = shop.user.home.path().join("receipt.pdf");
-    let pdf = admin.get(&format!("{document}.pdf")).await.expect(200);
-    fs::write(&file, &pdf.bytes).unwrap();
-    let read = Command::new(PDF_TO_TEXT.program)
-        .arg(&file)
-        .arg("-")
-        .output();
-    let text = String::from_utf8(read.unwrap().stdout).unwrap();
-    assert_has(&text, &["Lamps LLC"]);
-    found.extend(foreign_words("PDF", &text));
-    assert_eq!(found, [""; 0]);
 }

@@ -58,49 +58,6 @@ async fn violations(running: &Running) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn drills_change_nothing_that_the_merchant_sees_and_pass_beside_real_shoppers() {
-    let running = books::open(Spec::one_region().unwrap()).await;
-    let folder = tempfile::tempdir().unwrap();
-    let books = Books::read(&running).await;
-
-    let drill = start(&running, folder.path(), "1m");
-    until_drill_sells(&running).await;
-    books.assert_unchanged(&running, "during a drill").await;
-    kill_process(Pid::from_child(&drill), Signal::INT).unwrap();
-    let aborted = ended(drill).await;
-    assert_eq!(aborted.status.code(), Some(6), "{}", text(&aborted));
-    books.assert_unchanged(&running, "after an abort").await;
-
-    let drill = start(&running, folder.path(), "2s");
-    until_drill_sells(&running).await;
-    let (status, order) = buy(&running, &["CALM-1"], None).await;
-    assert!([201, 202].contains(&status), "{order}");
-    booked(&running, 2).await;
-    let books = Books::read(&running).await;
-    let passed = ended(drill).await;
-    assert_eq!(passed.status.code(), Some(0), "{}", text(&passed));
-    books.assert_unchanged(&running, "after a drill").await;
-    let feed = running.staff(ORDERS).read("events?limit=200").await;
-    assert!(!feed.to_string().contains("chaos-test:"), "{feed}");
-    let invoice = "select order_id from document where number = 2";
-    assert_eq!(sql(&running, "orders", invoice), order["id"]);
-    let visits = "select coalesce(sum(filled_carts) <= 2 and sum(product + cart + checkout) = 0, true) from visits_of_quarter";
-    assert_eq!(sql(&running, "orders", visits), "t");
-
-    // The audit checks the money of test orders, and lets no real order pass as one.
-    assert_eq!(violations(&running).await, "[]");
-    let lose = "delete from test_booking where order_id = (select order_id from test_booking
-        where kind = 'paid' and seller <> '' and order_id not in (select order_id from test_booking where kind = 'refunded') limit 1) returning order_id";
-    let lost = sql(&running, "orders", lose);
-    let mark = "update shop_order set is_test = true where not is_test";
-    sql(&running, "orders", mark);
-    let audit = text(&running.chaos(&["audit"]).output().unwrap());
-    let unbooked = format!("order {}: it is paid, but", lost.lines().next().unwrap());
-    assert!(audit.contains(&unbooked), "{audit}");
-    assert!(audit.contains("but CALM-1 is real"), "{audit}");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
     const SKU: &str = "chaos-test:1";
     let running = books::open(Spec::one_region().unwrap()).await;
@@ -213,4 +170,51 @@ async fn test_goods_need_the_permission_and_meet_no_real_goods_or_money() {
     assert_eq!(violations(&running).await, "[]");
     let (status, problem) = buy(&running, &["CALM-1"], None).await;
     assert!(status >= 400, "the key is live: {problem}");
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn drills_change_nothing_that_the_merchant_sees_and_pass_beside_real_shoppers() {
+        let running = books::open(Spec::one_region().unwrap()).await;
+        let folder = tempfile::tempdir().unwrap();
+        let books = Books::read(&running).await;
+
+        let drill = start(&running, folder.path(), "1m");
+        until_drill_sells(&running).await;
+        books.assert_unchanged(&running, "during a drill").await;
+        kill_process(Pid::from_child(&drill), Signal::INT).unwrap();
+        let aborted = ended(drill).await;
+        assert_eq!(aborted.status.code(), Some(6), "{}", text(&aborted));
+        books.assert_unchanged(&running, "after an abort").await;
+
+        let drill = start(&running, folder.path(), "2s");
+        until_drill_sells(&running).await;
+        let (status, order) = buy(&running, &["CALM-1"], None).await;
+        assert!([201, 202].contains(&status), "{order}");
+        booked(&running, 2).await;
+        let books = Books::read(&running).await;
+        let passed = ended(drill).await;
+        assert_eq!(passed.status.code(), Some(0), "{}", text(&passed));
+        books.assert_unchanged(&running, "after a drill").await;
+        let feed = running.staff(ORDERS).read("events?limit=200").await;
+        assert!(!feed.to_string().contains("chaos-test:"), "{feed}");
+        let invoice = "select order_id from document where number = 2";
+        assert_eq!(sql(&running, "orders", invoice), order["id"]);
+        let visits = "select coalesce(sum(filled_carts) <= 2 and sum(product + cart + checkout) = 0, true) from visits_of_quarter";
+        assert_eq!(sql(&running, "orders", visits), "t");
+
+        // The audit checks the money of test orders, and lets no real order pass as one.
+        assert_eq!(violations(&running).await, "[]");
+        let lose = "delete from test_booking where order_id = (select order_id from test_booking
+        where kind = 'paid' and seller <> '' and order_id not in (select order_id from test_booking where kind = 'refunded') limit 1) returning order_id";
+        let lost = sql(&running, "orders", lose);
+        let mark = "update shop_order set is_test = true where not is_test";
+        sql(&running, "orders", mark);
+        let audit = text(&running.chaos(&["audit"]).output().unwrap());
+        let unbooked = format!("order {}: it is paid, but", lost.lines().next().unwrap());
+        assert!(audit.contains(&unbooked), "{audit}");
+        assert!(audit.contains("but CALM-1 is real"), "{audit}");
+    }
 }

@@ -7,16 +7,6 @@ use crate::{
     running::{program, text},
 };
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn one_file_runs_a_whole_shop() {
-    let built = PathBuf::from(program("storefront").get_program());
-    // A hard link needs the same file system.
-    let folder = tempfile::tempdir_in(deploy::target_directory()).unwrap();
-    let alone = folder.path().join("downloaded");
-    fs::hard_link(built, &alone).unwrap();
-    runs_a_whole_shop(&alone).await;
-}
-
 #[test]
 fn links_and_commands_reach_the_same_programs() {
     let folder = tempfile::tempdir().unwrap();
@@ -43,4 +33,18 @@ fn links_and_commands_reach_the_same_programs() {
     assert!(!help(program("storefront")).contains("sqlx-prepare"));
     let manual = folder.path().join("share/man/man1/storefront-up.1.gz");
     assert!(manual.exists());
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn one_file_runs_a_whole_shop() {
+        let built = PathBuf::from(program("storefront").get_program());
+        // A hard link needs the same file system.
+        let folder = tempfile::tempdir_in(deploy::target_directory()).unwrap();
+        let alone = folder.path().join("downloaded");
+        fs::hard_link(built, &alone).unwrap();
+        runs_a_whole_shop(&alone).await;
+    }
 }

@@ -135,78 +135,82 @@ fn a_failed_start_leaves_no_process(name: &str, up: &[&str]) {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn up_kill_start_down_and_up_again_keeps_the_data() {
-    let named = Named(format!("launcher-{}", std::process::id()));
-    let name = named.0.as_str();
-    let up = ["up", "--detach", "--payments", "sandbox"];
-    assert_eq!(run(name, &["status"]).status.code(), Some(1));
-    let started = run(name, &up);
-    let printed = text(&started);
-    let open = printed.find("The shop is open: http://localhost:");
-    let late = printed.find("Building the services for accounts");
-    assert!(
-        started.status.success() && open.is_some() && open < late,
-        "shoppers wait for services that they do not need: {printed}"
-    );
-    let first = status(name).unwrap();
-    assert_eq!(first.http_of(ProcessKind::Edge).len(), 3);
-    let session = Api::of(&first).register().await;
-    let stock = in_stock(&first).await;
-    is_closed(&first).await;
-    let authority = std::fs::read(&first.inventory_tls.as_ref().unwrap().ca).unwrap();
-    assert!(
-        !run(name, &up).status.success(),
-        "a second topology started with the same name"
-    );
-    assert!(run(name, &["kill", "inventory-eu"]).status.success());
-    assert_eq!(run(name, &["status"]).status.code(), Some(3));
-    let again = run(name, &["kill", "inventory-eu"]);
-    assert!(again.status.success(), "{}", text(&again));
-    a_failed_process_says_why(name, &first);
-    for told in ["is ready", "already runs"] {
-        let started = run(name, &["start", "inventory-eu"]);
-        assert!(started.status.success(), "{}", text(&started));
-        assert!(text(&started).contains(told), "{}", text(&started));
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn up_kill_start_down_and_up_again_keeps_the_data() {
+        let named = Named(format!("launcher-{}", std::process::id()));
+        let name = named.0.as_str();
+        let up = ["up", "--detach", "--payments", "sandbox"];
+        assert_eq!(run(name, &["status"]).status.code(), Some(1));
+        let started = run(name, &up);
+        let printed = text(&started);
+        let open = printed.find("The shop is open: http://localhost:");
+        let late = printed.find("Building the services for accounts");
+        assert!(
+            started.status.success() && open.is_some() && open < late,
+            "shoppers wait for services that they do not need: {printed}"
+        );
+        let first = status(name).unwrap();
+        assert_eq!(first.http_of(ProcessKind::Edge).len(), 3);
+        let session = Api::of(&first).register().await;
+        let stock = in_stock(&first).await;
+        is_closed(&first).await;
+        let authority = std::fs::read(&first.inventory_tls.as_ref().unwrap().ca).unwrap();
+        assert!(
+            !run(name, &up).status.success(),
+            "a second topology started with the same name"
+        );
+        assert!(run(name, &["kill", "inventory-eu"]).status.success());
+        assert_eq!(run(name, &["status"]).status.code(), Some(3));
+        let again = run(name, &["kill", "inventory-eu"]);
+        assert!(again.status.success(), "{}", text(&again));
+        a_failed_process_says_why(name, &first);
+        for told in ["is ready", "already runs"] {
+            let started = run(name, &["start", "inventory-eu"]);
+            assert!(started.status.success(), "{}", text(&started));
+            assert!(text(&started).contains(told), "{}", text(&started));
+        }
+        assert!(!run(name, &["kill", "nobody"]).status.success());
+        assert!(text(&run(name, &["logs", "inventory-eu"])).contains("process starts"));
+        for told in ["Its data stays", "does not run"] {
+            let stopped = run(name, &["down"]);
+            assert!(stopped.status.success(), "{}", text(&stopped));
+            assert!(text(&stopped).contains(told), "{}", text(&stopped));
+        }
+        assert!(status(name).is_none());
+        // The next start has the old data, so this mistake must not delete it.
+        let typo = text(&run(name, &["up", "--fresh", "--seed-catalog", "typo.csv"]));
+        assert!(typo.contains("cannot read typo.csv"), "{typo}");
+        a_failed_start_leaves_no_process(name, &up);
+        assert!(run(name, &up).status.success());
+        let again = status(name).unwrap();
+        assert_eq!(
+            again.http_of(ProcessKind::Orders),
+            first.http_of(ProcessKind::Orders),
+            "the ports have changed"
+        );
+        assert_eq!(
+            Api::of(&again)
+                .session(&session.token)
+                .get("/v1/orders")
+                .await
+                .status,
+            200,
+            "the session is lost"
+        );
+        assert_eq!(
+            in_stock(&again).await.locations,
+            stock.locations,
+            "the stock is lost"
+        );
+        assert_eq!(again.inventory_tls, first.inventory_tls);
+        assert_eq!(
+            std::fs::read(&again.inventory_tls.as_ref().unwrap().ca).unwrap(),
+            authority,
+            "the CA has changed"
+        );
+        cards_are_declined_and_charged(&again, stock.sku.as_str()).await;
     }
-    assert!(!run(name, &["kill", "nobody"]).status.success());
-    assert!(text(&run(name, &["logs", "inventory-eu"])).contains("process starts"));
-    for told in ["Its data stays", "does not run"] {
-        let stopped = run(name, &["down"]);
-        assert!(stopped.status.success(), "{}", text(&stopped));
-        assert!(text(&stopped).contains(told), "{}", text(&stopped));
-    }
-    assert!(status(name).is_none());
-    // The next start has the old data, so this mistake must not delete it.
-    let typo = text(&run(name, &["up", "--fresh", "--seed-catalog", "typo.csv"]));
-    assert!(typo.contains("cannot read typo.csv"), "{typo}");
-    a_failed_start_leaves_no_process(name, &up);
-    assert!(run(name, &up).status.success());
-    let again = status(name).unwrap();
-    assert_eq!(
-        again.http_of(ProcessKind::Orders),
-        first.http_of(ProcessKind::Orders),
-        "the ports have changed"
-    );
-    assert_eq!(
-        Api::of(&again)
-            .session(&session.token)
-            .get("/v1/orders")
-            .await
-            .status,
-        200,
-        "the session is lost"
-    );
-    assert_eq!(
-        in_stock(&again).await.locations,
-        stock.locations,
-        "the stock is lost"
-    );
-    assert_eq!(again.inventory_tls, first.inventory_tls);
-    assert_eq!(
-        std::fs::read(&again.inventory_tls.as_ref().unwrap().ca).unwrap(),
-        authority,
-        "the CA has changed"
-    );
-    cards_are_declined_and_charged(&again, stock.sku.as_str()).await;
 }

@@ -11,11 +11,6 @@ use crate::{
     real_shop::{NAME, WEBHOOK_SECRET, opens_a_shop},
 };
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_merchant_opens_a_shop_ships_an_order_and_restores_it() {
-    opens_a_shop(&installed_program()).await;
-}
-
 #[test]
 fn mistakes_stop_the_start_and_doctor_says_what_to_do() {
     let user = User::new(&installed_program());
@@ -88,5 +83,14 @@ fn containers_get_the_same_settings() {
         shell.args(["-c", &format!(". out/{script}; printf %s \"${name}\"")]);
         let seen = shell.env_clear().current_dir(user.home.path()).output();
         assert_eq!(String::from_utf8_lossy(&seen.unwrap().stdout), value);
+    }
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_merchant_opens_a_shop_ships_an_order_and_restores_it() {
+        opens_a_shop(&installed_program()).await;
     }
 }

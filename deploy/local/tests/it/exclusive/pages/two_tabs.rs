@@ -43,57 +43,6 @@ impl Shop {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_script_shows_a_new_price_only_with_its_lines() {
-    let shop = Shop::open().await;
-    for width in [DESKTOP, PHONE] {
-        let mut shopper = shop.with_scripts(width).await;
-        shopper.screen.page.run("window.isSamePage = true");
-        shopper.pick("cash_on_delivery");
-        shopper.screen.reads(BUY, "$22.46");
-        assert_eq!(shopper.screen.page.run("window.isSamePage"), true);
-
-        shopper.swap_for_blue().await;
-        shopper.screen.click("[value=invoice]");
-        shopper.screen.reads(BUY, "$20.00");
-        assert_eq!(shopper.colors(), "Blue");
-        shopper.screen.reads(".note[role=alert]", CART_CHANGED);
-        shopper.screen.sees("[value=invoice]:checked");
-        shopper.buy();
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_script_shows_the_code_of_another_tab() {
-    let shop = Shop::open().await;
-    let code = shop.tag.to_uppercase();
-    let discount = json!({"id": code, "code": code, "effect": {"kind": "order", "off": {"ppm": 100_000}}, "currency": "USD"});
-    shop.running
-        .staff(ProcessKind::Orders)
-        .post("discounts", &discount)
-        .await
-        .expect(201);
-    let mut shopper = shop.with_scripts(DESKTOP).await;
-    let form = format!("code={code}");
-    until("the code in the cart", async || {
-        tokio::time::sleep(BETWEEN_GUESSES).await;
-        shopper
-            .other_tab
-            .encoded_form("/cart/codes", &form)
-            .await
-            .status
-            == 303
-    })
-    .await;
-    shopper.screen.click("[value=invoice]");
-    shopper.screen.reads(BUY, "$18.00");
-    let codes = shopper
-        .screen
-        .text("document.querySelector('#codes').innerText");
-    assert!(codes.contains(&code), "{codes}");
-    shopper.buy();
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_late_or_failed_update_buys_nothing_else() {
     let shop = Shop::open().await;
     let mut shopper = shop.with_scripts(DESKTOP).await;
@@ -212,4 +161,59 @@ async fn a_sign_in_and_the_back_button_change_no_order() {
     assert_eq!(shopper.colors(), if is_restored { "Red" } else { "Blue" });
     assert_eq!(shopper.resend(&form).await, order);
     assert_eq!(shopper.orders(&shop.running).await, 1);
+}
+
+mod nightly {
+    use super::*;
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_script_shows_a_new_price_only_with_its_lines() {
+        let shop = Shop::open().await;
+        for width in [DESKTOP, PHONE] {
+            let mut shopper = shop.with_scripts(width).await;
+            shopper.screen.page.run("window.isSamePage = true");
+            shopper.pick("cash_on_delivery");
+            shopper.screen.reads(BUY, "$22.46");
+            assert_eq!(shopper.screen.page.run("window.isSamePage"), true);
+
+            shopper.swap_for_blue().await;
+            shopper.screen.click("[value=invoice]");
+            shopper.screen.reads(BUY, "$20.00");
+            assert_eq!(shopper.colors(), "Blue");
+            shopper.screen.reads(".note[role=alert]", CART_CHANGED);
+            shopper.screen.sees("[value=invoice]:checked");
+            shopper.buy();
+        }
+    }
+
+    #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+    async fn a_script_shows_the_code_of_another_tab() {
+        let shop = Shop::open().await;
+        let code = shop.tag.to_uppercase();
+        let discount = json!({"id": code, "code": code, "effect": {"kind": "order", "off": {"ppm": 100_000}}, "currency": "USD"});
+        shop.running
+            .staff(ProcessKind::Orders)
+            .post("discounts", &discount)
+            .await
+            .expect(201);
+        let mut shopper = shop.with_scripts(DESKTOP).await;
+        let form = format!("code={code}");
+        until("the code in the cart", async || {
+            tokio::time::sleep(BETWEEN_GUESSES).await;
+            shopper
+                .other_tab
+                .encoded_form("/cart/codes", &form)
+                .await
+                .status
+                == 303
+        })
+        .await;
+        shopper.screen.click("[value=invoice]");
+        shopper.screen.reads(BUY, "$18.00");
+        let codes = shopper
+            .screen
+            .text("document.querySelector('#codes').innerText");
+        assert!(codes.contains(&code), "{codes}");
+        shopper.buy();
+    }
 }
