@@ -4,6 +4,7 @@ use std::process::ExitCode;
 
 use anyhow::Context;
 use orders_records::{HOLD_TAG, Loss, REPEAT_TAG};
+use orders_stock::KEY_RECEIPT_SUFFIX;
 use sqlx::{Connection, Executor, PgConnection};
 use uuid::Uuid;
 
@@ -15,11 +16,11 @@ const HELD_ORDERS: &str = "
     select id from shop_order where tags <> '{}' and tags && array[$1, $2] and status <> 'cancelled'
     union select order_id from order_to_hold union select order_id from restored_order order by 1";
 
-/// Those of uploaded keys end with these digits, and the shop deducts them by itself.
+/// Those of uploaded keys end with the digits `$1`, and the shop deducts them by itself.
 const LOST_RECEIPTS: &str = "
     select format('%s of %s at %s, %s', units, sku, location, to_char(at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS UTC'))
     from uncertain_receipt receipt
-    where order_id is null and right(id::text, 8) <> '6b657973' and not starts_with(sku, 'giftcard:')
+    where order_id is null and right(id::text, 8) <> $1 and not starts_with(sku, 'giftcard:')
         and exists (select from database_loss where resumed_at is null and at between lost_from and lost_until + interval '1 second')
         and not exists (select from incoming_receipt where command = receipt.id)
     order by at";
@@ -66,6 +67,7 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
     let is_unknown = loss.is_some_and(|loss| loss.unknown_from.is_some());
     list_held_orders(&mut transaction).await?;
     let receipts = sqlx::query_scalar::<_, String>(LOST_RECEIPTS);
+    let receipts = receipts.bind(format!("{KEY_RECEIPT_SUFFIX:08x}"));
     for receipt in receipts.fetch_all(&mut *transaction).await? {
         eprintln!(
             "Received in the lost time, and in stock, so do not enter it as a delivery again: {receipt}"

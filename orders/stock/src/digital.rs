@@ -16,6 +16,7 @@ use orders_records::{OrderAggregate, OrderLinks, gift_cards};
 use storefront_types::{Money, Sku};
 
 pub(crate) use file::{CHUNK_BYTES, MAX_FILE_BYTES, NewChunk, NotStored, StoredFile};
+pub use key::KEY_RECEIPT_SUFFIX;
 pub(crate) use key::KeyCount;
 pub(crate) use provide::Provider;
 

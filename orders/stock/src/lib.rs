@@ -24,7 +24,7 @@ mod sweep;
 mod uncovered;
 
 pub use app::App;
-pub use digital::Digital;
+pub use digital::{Digital, KEY_RECEIPT_SUFFIX};
 pub use history::StockHistory;
 pub use history::replay::LostCommands;
 pub use incoming::{Deliveries, Receipts, book_again_since};

@@ -12,8 +12,8 @@ use uuid::Uuid;
 
 use super::Digital;
 
-/// The id of an upload's receipt ends with these 32 bits.
-const END_OF_UPLOAD: u128 = 0x6b65_7973;
+/// The id of the receipt of uploaded keys ends with these 32 bits.
+pub const KEY_RECEIPT_SUFFIX: u128 = 0x6b65_7973;
 
 /// The inventory still counts the uploads that PostgreSQL has lost, so new keys first take their place.
 const RECEIVE: &str = "
@@ -73,7 +73,7 @@ impl Digital {
             if !is_compared.fetch_one(&mut *transaction).await? {
                 return Ok(false);
             }
-            let receipt = Uuid::from_u128(Uuid::now_v7().as_u128() >> 32 << 32 | END_OF_UPLOAD);
+            let receipt = Uuid::from_u128(Uuid::now_v7().as_u128() >> 32 << 32 | KEY_RECEIPT_SUFFIX);
             let insert = sqlx::query(
                 "insert into licence_key (sku, content, receipt) select $1, content, $3 from unnest($2::text[]) with ordinality as new (content, nth)
                  order by nth on conflict do nothing",
