@@ -82,6 +82,6 @@ pub use recovery::{
 pub use relocation::{NotTaken, Relocation};
 pub use routes::routes;
 pub use shares::Amounts;
-pub use state::OrderState;
+pub use state::{OrderState, share};
 pub use store::OrderStore;
 pub use transitions::{StateStore, Statement, TransitionError, TransitionRequest, units_of};

@@ -42,6 +42,8 @@ use crate::{
     command::{Change, Command, Refund, Refused, tagged},
 };
 
+pub use charges::share;
+
 /// Limit of changes. An order with 50 lines has 150 if each line is shipped, delivered and returned
 /// alone. More would come from a defective program.
 pub(crate) const MAX_TRANSITIONS: i32 = 500;

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use catalog_api::Supply;
 use orders_api::{NO_SHIPPING, RefundItem, RefundRow};
 use orders_pricing::refund;
-use orders_records::{Credit, OrderAggregate, OrderState};
+use orders_records::{Credit, OrderAggregate, OrderState, share};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, SellerId, Sku};
 use time::OffsetDateTime;
@@ -418,13 +418,6 @@ fn beyond(rows: &[Row], taxes: &[Taxed]) -> (i64, i64) {
     let tax = taxes.iter().map(|taxed| taxed.tax).sum::<i64>()
         - rows.iter().map(|row| row.tax).sum::<i64>();
     (net + tax, tax)
-}
-
-/// `amount * part / whole`, rounded half up.
-fn share(amount: i64, part: i64, whole: i64) -> i64 {
-    let whole = i128::from(whole.max(1));
-    i64::try_from((2 * i128::from(amount) * i128::from(part) + whole).div_euclid(2 * whole))
-        .unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -6,19 +6,13 @@ use std::collections::BTreeMap;
 
 use orders_api::discount_rule::ONE;
 use orders_pricing::QuoteLine;
+use orders_records::share;
 use storefront_types::ProductId;
 use uuid::Uuid;
 
 /// The returned units of each product, and their refund with tax.
 #[derive(Default)]
 pub(super) struct Paid(BTreeMap<Uuid, (u32, i64)>);
-
-/// Rounds half up.
-fn share(amount: i64, part: u32, whole: u32) -> i64 {
-    let whole = i128::from(whole.max(1));
-    let share = (2 * i128::from(amount) * i128::from(part) + whole) / (2 * whole);
-    i64::try_from(share).unwrap_or(i64::MAX)
-}
 
 impl Paid {
     pub(super) fn add(&mut self, product: ProductId, units: u32, amount: i64) {
@@ -32,10 +26,11 @@ impl Paid {
     pub(super) fn take(&mut self, product: ProductId, line: &QuoteLine) -> Option<i64> {
         let (units, amount) = self.0.get_mut(&product.uuid()).filter(|paid| paid.0 > 0)?;
         let replaced = line.quantity.min(*units);
-        let kept = share(*amount, replaced, *units);
+        let kept = share(*amount, replaced.into(), (*units).into());
         *units -= replaced;
         *amount -= kept;
-        Some(kept + share(line.total, line.quantity - replaced, line.quantity))
+        let further = line.quantity - replaced;
+        Some(kept + share(line.total, further.into(), line.quantity.into()))
     }
 }
 
@@ -43,7 +38,7 @@ impl Paid {
 pub(super) fn unit_price(line: &QuoteLine, total: i64, is_tax_included: bool) -> i64 {
     let amount = match is_tax_included {
         true => total,
-        false => share(total, ONE, ONE + line.tax_ppm),
+        false => share(total, ONE.into(), (ONE + line.tax_ppm).into()),
     };
     amount / i64::from(line.quantity.max(1))
 }
@@ -57,7 +52,7 @@ mod tests {
     /// At 30.00 each, with 8.25 % on top.
     fn shirts(quantity: u32) -> QuoteLine {
         let amount = 3_000 * i64::from(quantity);
-        let tax = share(amount, 82_500, ONE);
+        let tax = share(amount, 82_500, ONE.into());
         let line = json!({"sku": "SHIRT-L", "quantity": quantity, "unit_price": 3_000, "subtotal": amount, "discounts": [],
             "amount": amount, "tax_ppm": 82_500, "tax": tax, "total": amount + tax});
         serde_json::from_value(line).unwrap()
@@ -78,7 +73,7 @@ mod tests {
     #[test]
     fn the_tax_on_top_leads_back_to_the_price_paid() {
         for net in 1..5_000 {
-            let total = net + share(net, 82_500, ONE);
+            let total = net + share(net, 82_500, ONE.into());
             assert_eq!(unit_price(&shirts(1), total, false), net);
             assert_eq!(unit_price(&shirts(1), total, true), total);
         }

@@ -93,7 +93,7 @@ impl Charge {
 }
 
 /// `amount * part / whole`, rounded half up.
-pub(super) fn share(amount: i64, part: i64, whole: i64) -> i64 {
+pub fn share(amount: i64, part: i64, whole: i64) -> i64 {
     let whole = i128::from(whole.max(1));
     i64::try_from((2 * i128::from(amount) * i128::from(part) + whole).div_euclid(2 * whole))
         .unwrap_or(0)
