@@ -61,6 +61,16 @@ type Done<T> = Result<T, ProblemResponse>;
 /// A service refused a command.
 struct Refused(StatusCode, Value);
 
+impl Refused {
+    fn new(kind: ProblemType, detail: String) -> Self {
+        ProblemResponse::from(Problem::new(kind).detail(detail)).into()
+    }
+
+    fn broken_file() -> Self {
+        Self::new(ProblemType::InvalidRequest, t!("refused-broken-file"))
+    }
+}
+
 impl From<ProblemResponse> for Refused {
     fn from(ProblemResponse(problem): ProblemResponse) -> Self {
         let status =

@@ -46,10 +46,6 @@ fn check_locations(used: &[&str], known: &[String]) -> Result<(), Refused> {
     Err(ProblemResponse::from(problem).into())
 }
 
-fn refused(kind: ProblemType, detail: String) -> Refused {
-    ProblemResponse::from(Problem::new(kind).detail(detail)).into()
-}
-
 /// The SKUs that the file has not set.
 #[derive(Default)]
 struct Held {
@@ -110,11 +106,11 @@ impl Sender<'_> {
         let is_seen = import.state == "done"
             && form.get("_import") == Some(import.version.to_string().as_str());
         let Some(uploaded_at) = import.uploaded_at.filter(|_| is_seen) else {
-            return Err(refused(ProblemType::AlreadyTaken, t!("refused-other-file")));
+            return Err(Refused::new(ProblemType::AlreadyTaken, t!("refused-other-file")));
         };
         let known: Known = self.read("stock?limit=1").await?;
         let batches = file.batches(&known, form.get("location").unwrap_or_default());
-        let mut batches = batches.map_err(|why| refused(ProblemType::InvalidRequest, why))?;
+        let mut batches = batches.map_err(|why| Refused::new(ProblemType::InvalidRequest, why))?;
         self.check_totals(&file, &mut batches, &uploaded_at).await?;
         let locations = stock_file::locations(&batches);
         // The answer to the question about an unknown location. The first ones of a shop need none.
@@ -188,6 +184,6 @@ impl Sender<'_> {
         }
         let skus = Vec::from_iter(spread).join(", ");
         let reason = t!("refused-sum-of-locations", skus = skus);
-        Err(refused(ProblemType::CommandRefused, reason))
+        Err(Refused::new(ProblemType::CommandRefused, reason))
     }
 }

@@ -6,27 +6,21 @@ use axum::{
 };
 use http::{HeaderMap, HeaderValue, Method, Request, header};
 use minijinja::context;
-use storefront_service::ProblemResponse;
-use storefront_types::{Problem, ProblemType};
+use storefront_types::ProblemType;
 
 use super::{Next, Refused, Sender, upload::read_file};
 use crate::{forward::MAX_UPLOAD_BYTES, i18n::t, resource::Resource, templates};
 
 pub(super) const PATH: &str = "redirects/import";
 
-fn refused(kind: ProblemType, detail: String) -> Refused {
-    ProblemResponse::from(Problem::new(kind).detail(detail)).into()
-}
-
 impl Sender<'_> {
     pub(super) async fn import_redirects(&self, request: Request<Body>) -> Result<Next, Refused> {
-        let broken = || refused(ProblemType::InvalidRequest, t!("refused-broken-file"));
         let parts = Multipart::from_request(request, &()).await;
-        let mut parts = parts.map_err(|_| broken())?;
-        let part = parts.next_field().await.ok().flatten().ok_or_else(broken)?;
-        let file = read_file(part).await.map_err(|_| broken())?;
+        let mut parts = parts.map_err(|_| Refused::broken_file())?;
+        let part = parts.next_field().await.ok().flatten().ok_or_else(Refused::broken_file)?;
+        let file = read_file(part).await.map_err(|_| Refused::broken_file())?;
         if file.len() > MAX_UPLOAD_BYTES {
-            return Err(refused(
+            return Err(Refused::new(
                 ProblemType::BodyTooLarge,
                 t!("redirects-large-file"),
             ));

@@ -6,8 +6,7 @@ use axum::{
 };
 use http::{HeaderMap, HeaderValue, Method, Request, header};
 use serde_json::{Value, json};
-use storefront_service::ProblemResponse;
-use storefront_types::{Problem, ProblemType};
+use storefront_types::ProblemType;
 
 use super::{Next, Refused, Sender, upload::read_file};
 use crate::{form::Form, i18n::t, pages::routes::TAXES};
@@ -27,23 +26,18 @@ pub(super) fn add_state(form: &Form, content: &mut Value) {
     }
 }
 
-fn refused(kind: ProblemType, detail: String) -> Refused {
-    ProblemResponse::from(Problem::new(kind).detail(detail)).into()
-}
-
 impl Sender<'_> {
     pub(super) async fn upload_local_rates(
         &self,
         path: &str,
         request: Request<Body>,
     ) -> Result<Next, Refused> {
-        let broken = || refused(ProblemType::InvalidRequest, t!("refused-broken-file"));
         let parts = Multipart::from_request(request, &()).await;
-        let mut parts = parts.map_err(|_| broken())?;
-        let part = parts.next_field().await.ok().flatten().ok_or_else(broken)?;
-        let file = read_file(part).await.map_err(|_| broken())?;
+        let mut parts = parts.map_err(|_| Refused::broken_file())?;
+        let part = parts.next_field().await.ok().flatten().ok_or_else(Refused::broken_file)?;
+        let file = read_file(part).await.map_err(|_| Refused::broken_file())?;
         if file.len() > MAX_TABLE_BYTES {
-            return Err(refused(ProblemType::BodyTooLarge, t!("taxes-large-file")));
+            return Err(Refused::new(ProblemType::BodyTooLarge, t!("taxes-large-file")));
         }
         let csv = HeaderValue::from_static("text/csv");
         let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, csv)]);

@@ -7,23 +7,15 @@ use axum::{
 use futures_util::StreamExt;
 use http::{Method, Request};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use storefront_service::ProblemResponse;
-use storefront_types::{Problem, ProblemType};
 
 use super::{Next, Refused, Sender};
 use crate::{
-    i18n::t,
     resource::Resource,
     shopify_upload::{Import, Kind, MAX_EXPORT_BYTES, Upload},
 };
 
 /// So that the encoded name fits into a query.
 const MAX_NAME_CHARS: usize = 150;
-
-fn broken() -> Refused {
-    let problem = Problem::new(ProblemType::InvalidRequest).detail(t!("refused-broken-file"));
-    ProblemResponse::from(problem).into()
-}
 
 impl Sender<'_> {
     pub(super) async fn preview_export(
@@ -35,8 +27,8 @@ impl Sender<'_> {
         DefaultBodyLimit::max(2 * MAX_EXPORT_BYTES).apply(&mut request);
         let headers = request.headers().clone();
         let parts = Multipart::from_request(request, &()).await;
-        let mut parts = parts.map_err(|_| broken())?;
-        let part = parts.next_field().await.ok().flatten().ok_or_else(broken)?;
+        let mut parts = parts.map_err(|_| Refused::broken_file())?;
+        let part = parts.next_field().await.ok().flatten().ok_or_else(Refused::broken_file)?;
         let name = part.file_name().unwrap_or_default();
         let name: String = name.chars().take(MAX_NAME_CHARS).collect();
         let name = utf8_percent_encode(&name, NON_ALPHANUMERIC).to_string();
