@@ -129,12 +129,7 @@ pub(crate) async fn orders(
         Ok(staff) => staff,
         Err(response) => return response,
     };
-    let reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values: std::collections::BTreeMap::new(),
-    };
+    let reader = Reader::new(&services, &context, staff);
     let query = query.unwrap_or_default();
     let zone = reader.zone().await;
     let dialect = Dialect::of(language(&headers));

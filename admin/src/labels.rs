@@ -137,12 +137,7 @@ pub(crate) async fn download(
         Ok(staff) => staff,
         Err(response) => return response,
     };
-    let reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values: BTreeMap::new(),
-    };
+    let reader = Reader::new(&services, &context, staff);
     let fields: Vec<(String, String)> = form_urlencoded::parse(&form).into_owned().collect();
     let orders = match selected(&reader, &ids_in(&fields)).await {
         Ok(orders) => orders,

@@ -1,6 +1,6 @@
 //! Exports the confirmed newsletter subscribers as CSV.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use axum::{
     extract::State,
@@ -54,12 +54,7 @@ pub(crate) async fn subscribers(
         Ok(staff) => staff,
         Err(response) => return response,
     };
-    let reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values: BTreeMap::new(),
-    };
+    let reader = Reader::new(&services, &context, staff);
     let mut sheet = sheet(Dialect::of(language(&headers)));
     let mut written = sheet.write_record(COLUMNS);
     let mut cursor = String::new();

@@ -75,12 +75,7 @@ async fn show_with(
         return StatusCode::NOT_FOUND.into_response();
     };
     let mut query = PageQuery::parse(page.path, query.as_deref().unwrap_or_default());
-    let mut reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values: BTreeMap::new(),
-    };
+    let mut reader = Reader::new(&services, &context, staff);
     let default_period = match page.path {
         routes::ACCOUNTING => period::last_month(reader.now().await),
         routes::BALANCE => period::this_month(reader.now().await),

@@ -73,7 +73,20 @@ pub(crate) struct Reader<'a> {
     pub(crate) values: BTreeMap<String, String>,
 }
 
-impl Reader<'_> {
+impl<'a> Reader<'a> {
+    pub(crate) fn new(
+        services: &'a Services,
+        context: &'a CallContext,
+        staff: Arc<StaffToken>,
+    ) -> Self {
+        Self {
+            services,
+            context,
+            staff,
+            values: BTreeMap::new(),
+        }
+    }
+
     /// Reads an admin API. A name before the path, such as `catalog:`, chooses this service instead
     /// of the owner of the path.
     pub(crate) async fn get(&self, path: &str) -> Result<Resource, ReadError> {

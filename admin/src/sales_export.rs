@@ -1,6 +1,6 @@
 //! Exports the sales of a period as CSV: by day, week or month, by product and by country.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use axum::{
     extract::{RawQuery, State},
@@ -128,12 +128,7 @@ pub(crate) async fn file(
     let mut query: Vec<(String, String)> = form_urlencoded::parse(query.as_bytes())
         .into_owned()
         .collect();
-    let reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values: BTreeMap::new(),
-    };
+    let reader = Reader::new(&services, &context, staff);
     let zone = reader.zone().await;
     let now = zone.local(OffsetDateTime::now_utc());
     period::complete(&mut query, period::last_weeks(now));

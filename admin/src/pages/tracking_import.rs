@@ -1,6 +1,6 @@
 //! Shows what an uploaded file of tracking numbers would ship. The page's form then ships it.
 
-use std::{collections::BTreeMap, sync::Arc};
+use std::sync::Arc;
 
 use axum::{
     extract::{MatchedPath, Multipart, RawPathParams, State},
@@ -28,12 +28,7 @@ pub(crate) async fn preview(
         Ok(staff) => staff,
         Err(response) => return response,
     };
-    let reader = Reader {
-        services: &services,
-        context: &context,
-        staff,
-        values: BTreeMap::new(),
-    };
+    let reader = Reader::new(&services, &context, staff);
     let variable = match labels::preview_import(&reader, parts).await {
         Ok(variable) => variable,
         Err(error) => return error.into_response(),
