@@ -106,7 +106,10 @@ impl Sender<'_> {
         let is_seen = import.state == "done"
             && form.get("_import") == Some(import.version.to_string().as_str());
         let Some(uploaded_at) = import.uploaded_at.filter(|_| is_seen) else {
-            return Err(Refused::new(ProblemType::AlreadyTaken, t!("refused-other-file")));
+            return Err(Refused::new(
+                ProblemType::AlreadyTaken,
+                t!("refused-other-file"),
+            ));
         };
         let known: Known = self.read("stock?limit=1").await?;
         let batches = file.batches(&known, form.get("location").unwrap_or_default());

@@ -17,7 +17,12 @@ impl Sender<'_> {
     pub(super) async fn import_redirects(&self, request: Request<Body>) -> Result<Next, Refused> {
         let parts = Multipart::from_request(request, &()).await;
         let mut parts = parts.map_err(|_| Refused::broken_file())?;
-        let part = parts.next_field().await.ok().flatten().ok_or_else(Refused::broken_file)?;
+        let part = parts
+            .next_field()
+            .await
+            .ok()
+            .flatten()
+            .ok_or_else(Refused::broken_file)?;
         let file = read_file(part).await.map_err(|_| Refused::broken_file())?;
         if file.len() > MAX_UPLOAD_BYTES {
             return Err(Refused::new(

@@ -34,10 +34,18 @@ impl Sender<'_> {
     ) -> Result<Next, Refused> {
         let parts = Multipart::from_request(request, &()).await;
         let mut parts = parts.map_err(|_| Refused::broken_file())?;
-        let part = parts.next_field().await.ok().flatten().ok_or_else(Refused::broken_file)?;
+        let part = parts
+            .next_field()
+            .await
+            .ok()
+            .flatten()
+            .ok_or_else(Refused::broken_file)?;
         let file = read_file(part).await.map_err(|_| Refused::broken_file())?;
         if file.len() > MAX_TABLE_BYTES {
-            return Err(Refused::new(ProblemType::BodyTooLarge, t!("taxes-large-file")));
+            return Err(Refused::new(
+                ProblemType::BodyTooLarge,
+                t!("taxes-large-file"),
+            ));
         }
         let csv = HeaderValue::from_static("text/csv");
         let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, csv)]);

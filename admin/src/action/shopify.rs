@@ -28,7 +28,12 @@ impl Sender<'_> {
         let headers = request.headers().clone();
         let parts = Multipart::from_request(request, &()).await;
         let mut parts = parts.map_err(|_| Refused::broken_file())?;
-        let part = parts.next_field().await.ok().flatten().ok_or_else(Refused::broken_file)?;
+        let part = parts
+            .next_field()
+            .await
+            .ok()
+            .flatten()
+            .ok_or_else(Refused::broken_file)?;
         let name = part.file_name().unwrap_or_default();
         let name: String = name.chars().take(MAX_NAME_CHARS).collect();
         let name = utf8_percent_encode(&name, NON_ALPHANUMERIC).to_string();

@@ -22,7 +22,7 @@ pub use move_data::move_old_data;
 pub use programs::{PostgresPrograms, postgres_client};
 pub(crate) use reach::path_for_postgres;
 
-use crate::spawn::{ServerError, guarded, log_file, serve, write_private};
+use crate::spawn::{ServerError, guarded, log_to, serve, write_private};
 use programs::version_of_data;
 
 /// The system user that Debian's package creates. PostgreSQL refuses to run as root.
@@ -354,12 +354,7 @@ pub(crate) fn give_to_postgres(directory: &Path) -> Result<(), ServerError> {
 }
 
 fn run(mut command: Command, program: &str, log: &Path) -> Result<(), ServerError> {
-    let output = log_file(log)?;
-    let error = output.try_clone().map_err(|source| ServerError::File {
-        path: log.to_owned(),
-        source,
-    })?;
-    command.stdin(Stdio::null()).stdout(output).stderr(error);
+    log_to(&mut command, log)?;
     let status = command.status().map_err(|source| ServerError::Run {
         program: program.to_owned(),
         source,

@@ -129,6 +129,16 @@ pub(crate) fn log_file(path: &Path) -> Result<File, ServerError> {
     })
 }
 
+pub(crate) fn log_to(command: &mut Command, log: &Path) -> Result<(), ServerError> {
+    let output = log_file(log)?;
+    let error = output.try_clone().map_err(|source| ServerError::File {
+        path: log.to_owned(),
+        source,
+    })?;
+    command.stdin(Stdio::null()).stdout(output).stderr(error);
+    Ok(())
+}
+
 /// Starts a server and waits until its port accepts connections.
 pub fn serve(
     mut command: Command,
@@ -136,12 +146,7 @@ pub fn serve(
     port: u16,
     log: &Path,
 ) -> Result<Child, ServerError> {
-    let output = log_file(log)?;
-    let error = output.try_clone().map_err(|source| ServerError::File {
-        path: log.to_owned(),
-        source,
-    })?;
-    command.stdin(Stdio::null()).stdout(output).stderr(error);
+    log_to(&mut command, log)?;
     let mut child = command.spawn().map_err(|source| ServerError::Run {
         program: program.to_owned(),
         source,

@@ -73,7 +73,8 @@ impl Digital {
             if !is_compared.fetch_one(&mut *transaction).await? {
                 return Ok(false);
             }
-            let receipt = Uuid::from_u128(Uuid::now_v7().as_u128() >> 32 << 32 | KEY_RECEIPT_SUFFIX);
+            let receipt =
+                Uuid::from_u128(Uuid::now_v7().as_u128() >> 32 << 32 | KEY_RECEIPT_SUFFIX);
             let insert = sqlx::query(
                 "insert into licence_key (sku, content, receipt) select $1, content, $3 from unnest($2::text[]) with ordinality as new (content, nth)
                  order by nth on conflict do nothing",
