@@ -31,6 +31,7 @@ pub(super) async fn follow(carts: Carts, readiness: Readiness) {
     }
 }
 
+/// A read takes three round trips to the primary over a cold connection, and nine over a new one.
 async fn warm_up(carts: &Carts) {
     // An outage meanwhile sends warm connections back through the checks of the pool.
     while orders_db::is_unavailable()

@@ -157,7 +157,8 @@ impl CartRecord {
         }
     }
 
-    /// Returns whether the merged cart gets the id of this copy.
+    /// Returns whether the merged cart gets the id of this copy. A successor wins, or else the newer
+    /// cart that has lines.
     fn leads(&self, other: &Self) -> bool {
         let rank = |cart: &Self| {
             let has_lines = !cart.lines.is_empty();
@@ -219,7 +220,8 @@ impl CartRecord {
         let theirs = other.registers();
         let rank = |at: i64, quantity: Option<&u32>| {
             let quantity = i64::from(quantity.copied().unwrap_or(0));
-            // Released versions write no timestamps, and keep what either copy has.
+            // A tie takes the lower quantity. Released versions write no timestamps, and keep what
+            // either copy has.
             (at, if at == 0 { quantity } else { -quantity })
         };
         // They leave no tombstones after a sale either.
