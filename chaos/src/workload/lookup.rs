@@ -279,7 +279,7 @@ fn of_order(
 const RECORDED: &str = "
     select id, idempotency_key, (extract(epoch from recorded_at) * 1000000)::bigint, total_amount,
         concat_ws(', ', delivery_address ->> 'name', delivery_address ->> 'line1', delivery_address ->> 'line2',
-            delivery_address ->> 'postal_code', delivery_address ->> 'city', delivery_address ->> 'region',
+            nullif(delivery_address ->> 'postal_code', ''), delivery_address ->> 'city', delivery_address ->> 'region',
             delivery_address ->> 'country'),
         coalesce(contact ->> 'email', contact ->> 'phone_number', ''),
         concat_ws(' ', price #>> '{quote,shipping,method}',

@@ -50,6 +50,30 @@ pub(super) fn address(shopper: u64, is_corrected: bool) -> Address {
     }
 }
 
+/// As the lookup of an order writes it.
+fn one_line(address: &Address) -> String {
+    let Address {
+        name,
+        line1,
+        line2,
+        city,
+        region,
+        postal_code,
+        country,
+    } = address;
+    let parts = [
+        Some(name),
+        Some(line1),
+        line2.as_ref(),
+        Some(postal_code),
+        Some(city),
+        region.as_ref(),
+        Some(country),
+    ];
+    let parts = parts.into_iter().flatten().map(String::as_str);
+    Vec::from_iter(parts.filter(|part| !part.is_empty())).join(", ")
+}
+
 pub(super) fn quoted_units(quote: &CheckoutQuote) -> Units {
     let lines = quote.lines.iter();
     lines
@@ -59,17 +83,9 @@ pub(super) fn quoted_units(quote: &CheckoutQuote) -> Units {
 
 impl Confirmation {
     fn new(address: Address, contact: &str, lines: Units, total: i64) -> Self {
-        let Address {
-            name,
-            line1,
-            postal_code,
-            city,
-            country,
-            ..
-        } = &address;
         let terms = Terms {
             lines,
-            address: format!("{name}, {line1}, {postal_code}, {city}, {country}"),
+            address: one_line(&address),
             contact: contact.to_owned(),
             shipping: None,
             total,
@@ -105,5 +121,20 @@ impl Confirmation {
         new.cart_id = Some(quote.cart_id.to_string());
         new.quote_id = Some(quote.quote_id.clone());
         new
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_confirmation_has_the_state_and_no_empty_postal_code() {
+        let address = Address {
+            region: Some("CA".to_owned()),
+            postal_code: String::new(),
+            ..address(0, false)
+        };
+        assert_eq!(one_line(&address), "Ada, 1 Old Street, Berlin, CA, DE");
     }
 }
