@@ -55,8 +55,6 @@ def start() -> None:
         dpkg --install /lab/package/*.deb
         systemd-run --setenv PEBBLE_VA_NOSLEEP=1 --setenv PEBBLE_WFE_NONCEREJECT=0 pebble -config /lab/pebble.json
         systemd-run storefront mailbox --listen {WORLD.address}:8025 --smtp-listen {WORLD.address}:2525
-        systemd-run --unit provider storefront orders payment-sandbox --listen {WORLD.address}:4242 --file /root/payments.jsonl \\
-            --webhook https://shop.example/v1/payments/webhooks --webhook-secret-file /lab/webhook-secret
     """)
 
     def save_root() -> None:
@@ -68,6 +66,17 @@ def start() -> None:
             raise Failure(f"Pebble: {error}") from error
 
     eventually(save_root)
+    # The provider reads the roots at its start, and needs them for its webhooks.
+    trust_certificates(WORLD)
+    WORLD.run(f"""
+        systemd-run --unit provider storefront orders payment-sandbox --listen {WORLD.address}:4242 --file /root/payments.jsonl \\
+            --webhook https://shop.example/v1/payments/webhooks --webhook-secret-file /lab/webhook-secret
+    """)
+
+
+def trust_certificates(machine: Machine) -> None:
+    with machine.file("/etc/ssl/certs/ca-certificates.crt").open("a") as roots:
+        roots.write(BROWSER_ROOT.read_text())
 
 
 def new_provider_account() -> None:
@@ -85,8 +94,7 @@ def rent(*machines: Machine, is_replacement: bool = False) -> None:
         machine.power_on()
     for machine in machines:
         machine.wait()
-        with machine.file("/etc/ssl/certs/ca-certificates.crt").open("a") as roots:
-            roots.write(BROWSER_ROOT.read_text())
+        trust_certificates(machine)
         units = machine.file("/etc/systemd/system")
         (units / "provider.socket").write_text("[Socket]\nListenStream=127.0.0.1:4242\n[Install]\nWantedBy=sockets.target\n")
         (units / "provider.service").write_text(f"[Service]\nExecStart=/usr/lib/systemd/systemd-socket-proxyd {WORLD.address}:4242\n")
