@@ -239,7 +239,7 @@ def change() -> None:
 
 
 def ports() -> None:
-    """Only SSH, HTTP, HTTPS and WireGuard listen publicly, and no log has a secret."""
+    """Only SSH, HTTP, HTTPS and WireGuard listen publicly, no log has a secret, and all callers of the services use TLS."""
     for machine in REGIONS:
         sockets = [line.split() for line in machine.run("ss --no-header --listening --numeric --tcp --udp").splitlines()]
         public = {(kind, address.rsplit(":", 1)[1]) for kind, _, _, _, address, *_ in sockets if not address.startswith(("10.213.", "127.", "[::1]"))}
@@ -248,6 +248,7 @@ def ports() -> None:
         secrets = [*shared["secrets"]["passwords"].values(), *(region["key"]["private"] for region in shared["regions"])]
         log = run(*machine.ssh(), "journalctl --output cat; ps -ewwo args")
         expect(not any(secret in log for secret in secrets), f"the journal or a command line of {machine.name} has a secret")
+        expect('"reason":"not_tls"' not in log, f"a tool asks a service of {machine.name} without TLS")
 
 
 def new_secrets() -> None:

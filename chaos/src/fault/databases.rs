@@ -26,7 +26,7 @@ impl Injector {
 }
 
 async fn report(http: &reqwest::Client, orders: &Process) -> Option<Report> {
-    let request = http.get(format!("http://{}{REPORT_PATH}", orders.http));
+    let request = http.get(format!("http://{}{REPORT_PATH}", orders.report_address()));
     let response = request.timeout(TIMEOUT).send().await.ok()?;
     response.error_for_status().ok()?.json().await.ok()
 }

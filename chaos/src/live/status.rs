@@ -197,7 +197,7 @@ impl Monitor {
     }
 
     async fn report(&self, orders: &Process) -> Option<Report> {
-        serde_json::from_str(&self.get(&orders.http, REPORT_PATH).await?).ok()
+        serde_json::from_str(&self.get(orders.report_address(), REPORT_PATH).await?).ok()
     }
 
     async fn region(&self, topology: &Topology, name: &str) -> RegionStatus {

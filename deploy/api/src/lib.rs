@@ -106,6 +106,13 @@ pub struct Process {
     pub data_dir: Option<PathBuf>,
 }
 
+impl Process {
+    /// Where a service reports its health without TLS. A site file names no admin ports.
+    pub fn report_address(&self) -> &str {
+        self.admin.as_ref().unwrap_or(&self.http)
+    }
+}
+
 /// A link of the fault proxy: the connections that one process opens to another.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Link {

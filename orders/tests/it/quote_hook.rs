@@ -254,7 +254,7 @@ async fn a_failed_call_falls_back_or_refuses_and_shows_as_a_problem() {
     let counted = |line: &str| line.contains("outcome=\"fallback\"") && line.ends_with(" 6");
     assert!(metrics.lines().any(counted), "{metrics}");
     let has_problem = async || {
-        let report = Client::new(orders.http).get(REPORT_PATH).await;
+        let report = Client::new(orders.admin).get(REPORT_PATH).await;
         report.text.contains("runbooks/quote-hook.md")
     };
     until("the problem", async || has_problem().await).await;

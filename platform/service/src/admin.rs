@@ -45,7 +45,6 @@ pub(crate) async fn upkeep() {
 
 pub(crate) fn router(readiness: Readiness) -> Router {
     readiness
-        .jobs
         .admin_routes()
         .route("/livez", get(|| async { "ok\n" }))
         .route("/readyz", get(move || async move { readyz(&readiness) }))

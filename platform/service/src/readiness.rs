@@ -50,9 +50,17 @@ impl Readiness {
         report
     }
 
-    /// A process that names no region, such as the public dashboard, has no report.
     pub(crate) fn service_routes(&self) -> Router {
-        let routes = self.jobs.service_routes();
+        self.with_report_route(self.jobs.service_routes())
+    }
+
+    /// Tools read the report here, because they need no certificate for the admin port.
+    pub(crate) fn admin_routes(&self) -> Router {
+        self.with_report_route(self.jobs.admin_routes())
+    }
+
+    /// A process that names no region, such as the public dashboard, has no report.
+    fn with_report_route(&self, routes: Router) -> Router {
         if self.with_report(|report| report.region.is_empty()) {
             return routes;
         }

@@ -73,7 +73,7 @@ impl Shop {
         let processes = self.topology.iter().flat_map(|at| &at.processes);
         let services = Vec::from_iter(processes.filter(|at| kinds.contains(&at.kind)));
         let others = ask_all(&services, |service| {
-            let report = readiness::get(&service.http, REPORT_PATH).ok()?;
+            let report = readiness::get(service.report_address(), REPORT_PATH).ok()?;
             serde_json::from_str::<Report>(&report).ok()
         });
         let others = Vec::from_iter(others.into_iter().flatten());
