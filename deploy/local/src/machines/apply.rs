@@ -334,13 +334,14 @@ impl Apply {
                 peers::check_revision(etcd, &[&machine.shared.revision], "the join file is", own)?
             }
         }
-        let mut others = peers::other_members(machine, etcd)?.into_iter();
-        others.try_for_each(peers::check_clock)?;
-        match machine.has_joined(ProcessKind::Etcd) {
-            true if self.begins_rotation(machine, known) => peers::check_all_answer(machine, etcd),
-            true => Ok(()),
-            false => peers::check_admission(machine, etcd, known.is_none()),
+        if !machine.has_joined(ProcessKind::Etcd) {
+            peers::check_admission(machine, etcd, known.is_none())?;
+        } else if self.begins_rotation(machine, known) {
+            peers::check_all_answer(machine, etcd)?;
         }
+        // Last, because it skips a machine that the network has not reached yet.
+        let mut others = peers::other_members(machine, etcd)?.into_iter();
+        others.try_for_each(peers::check_clock)
     }
 
     /// A repeated command and the machines that follow cannot reach those with the other keys.

@@ -119,7 +119,8 @@ pub(super) fn check_admission(machine: &Machine, etcd: &Etcd, is_new: bool) -> a
 /// A change of the voters or of their keys needs them all.
 pub(super) fn check_all_answer(machine: &Machine, etcd: &Etcd) -> anyhow::Result<()> {
     for peer in other_members(machine, etcd)? {
-        etcd::is_healthy(peer).with_context(|| {
+        // A new network has reached one of them, and may still repeat the handshake with another.
+        system::wait(CONNECT_LIMIT, || etcd::is_healthy(peer)).with_context(|| {
             format!("{0} is down or has not finished joining, so this change could cost the quorum. Run `storefront apply` there, or `storefront region forget {0}`", peer.name)
         })?;
     }
