@@ -67,13 +67,13 @@ def release(users: traffic.Traffic, machine: Machine) -> int:
     noted = [order for order, detail in users.read_all(held).items() if REPEAT_TAG in detail["tags"]]
     expect(set(noted) <= set(users.sent), f"staff are told to repeat what is not lost: {set(noted) - set(users.sent)}")
     for order in noted:
-        users.send(order)
+        users.repeat(order)
     if held:
         batch = {"action": "tag", "values": {"remove": [REPEAT_TAG, HOLD_TAG]}, "items": [{"id": order} for order in held]}
         staff(users.desk).ask("/admin/v1/order-batches", batch)
         eventually(partial(verify_rewind, machine))
     for order in set(lost) - set(noted):
-        users.send(order)
+        users.repeat(order)
     print(f"{len(held)} orders were held, {len(noted)} had a note of what to repeat, and {len(lost)} had lost a confirmed command")
     return len(lost)
 

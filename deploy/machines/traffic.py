@@ -76,6 +76,11 @@ class Traffic:
         staff(self.desk).ask(f"/admin/v1/orders/{order}/{command}", COMMANDS[command])
         self.done.add(order)
 
+    def repeat(self, order: str) -> None:
+        """An order that the shop has recorded again is paid when it has read the payment again."""
+        eventually(lambda: expect(self.read(order)["is_paid"], f"{order} is not paid"))
+        self.send(order)
+
     def work(self) -> None:
         if self.waiting.empty():
             return
