@@ -12,7 +12,7 @@ use std::{
 use http::{HeaderValue, Method, Request, Response, header};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
-use storefront_tls::{Connector, HttpClient};
+use storefront_tls::{Connector, HttpClient, failover::REPORT_PATH};
 use tokio::{net::TcpListener, sync::Semaphore, time::sleep};
 
 /// The server may be on another continent.
@@ -28,7 +28,8 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 pub(super) enum Paths {
     All,
     /// Other users of this machine reach the port too, and must not gain the client certificate's
-    /// access to internal routes. These paths are public, or need a token.
+    /// access to internal routes. These paths are public, or need a token. The admin port also has
+    /// the health report.
     OfStaff,
 }
 
@@ -37,7 +38,8 @@ impl Paths {
         match self {
             Self::All => true,
             Self::OfStaff => {
-                path.starts_with("/admin/") || method == Method::GET && path.starts_with("/v1/")
+                let is_public = path.starts_with("/v1/") || path == REPORT_PATH;
+                path.starts_with("/admin/") || method == Method::GET && is_public
             }
         }
     }
@@ -137,5 +139,7 @@ mod tests {
         assert_eq!(seen.unwrap(), format!("\"{server}\" \"{origin}\""));
         assert!(post("/internal/v1/orders").await.is_err());
         assert!(post("/v1/orders/checkout").await.is_err());
+        assert!(Paths::OfStaff.allow(&Method::GET, REPORT_PATH));
+        assert!(!Paths::OfStaff.allow(&Method::GET, "/internal/v1/orders"));
     }
 }
