@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use futures_util::{
-    future::{BoxFuture, try_join_all},
+    future::{BoxFuture, join_all, try_join_all},
     stream::BoxStream,
 };
 use sqlx::{
@@ -15,7 +15,7 @@ use sqlx::{
 use storefront_service::database::{
     Held, Pool, ReturnLimit, Session, Transaction, pool_options, refuse_standby,
 };
-use tokio::time::timeout;
+use tokio::{task::JoinHandle, time::timeout};
 
 use crate::{DEADLINE, priority::is_after_sale};
 
@@ -111,12 +111,23 @@ impl Connections {
     /// Opens connections in the background. From another continent, a new one takes longer than a
     /// call may, so the first calls would open the circuit breaker.
     pub fn warm_up(&self) {
+        drop(self.open_connections());
+    }
+
+    /// Like [`Self::warm_up`], and waits until each connection is open or has failed.
+    pub(crate) async fn warmed_up(&self) {
+        join_all(self.open_connections()).await;
+    }
+
+    fn open_connections(&self) -> Vec<JoinHandle<()>> {
+        let mut tasks = Vec::new();
         for pool in [&self.sale, &self.after_sale] {
             for _ in 0..WARM_CONNECTIONS {
                 let pool = pool.clone();
-                tokio::spawn(async move { pool.acquire_checked().await });
+                tasks.push(tokio::spawn(async move { drop(pool.acquire_checked().await) }));
             }
         }
+        tasks
     }
 
     /// Runs `statements` on several connections, and keeps these warm. So the same statements take one

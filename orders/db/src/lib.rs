@@ -155,7 +155,8 @@ pub async fn watch(sql: Connections, job: Job) {
             let committed = tokio::time::timeout(DEADLINE, probe_commit(&mut held)).await;
             committed.map_err(late(DEADLINE))??;
             sql.keep_warm(held);
-            sql.warm_up();
+            // Until then, checkouts are quicker without PostgreSQL.
+            let _ = tokio::time::timeout(PROBE_CONNECT, sql.warmed_up()).await;
             tracing::info!("PostgreSQL answers again");
             circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
         }
