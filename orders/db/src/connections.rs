@@ -124,7 +124,9 @@ impl Connections {
         for pool in [&self.sale, &self.after_sale] {
             for _ in 0..WARM_CONNECTIONS {
                 let pool = pool.clone();
-                tasks.push(tokio::spawn(async move { drop(pool.acquire_checked().await) }));
+                tasks.push(tokio::spawn(
+                    async move { drop(pool.acquire_checked().await) },
+                ));
             }
         }
         tasks
