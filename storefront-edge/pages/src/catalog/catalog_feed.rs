@@ -146,9 +146,7 @@ fn apply(shop: &Shop, position: &mut Position, change: CatalogChange) {
     if !is_next {
         tracing::info!("this edge may have missed purges, so all responses are stale now");
     }
-    if !is_next || tags.iter().any(|tag| tag == SHOP_TAG) {
-        shop.pages.site.outdated.notify_one();
-    }
+    let is_site_outdated = !is_next || tags.iter().any(|tag| tag == SHOP_TAG);
     // Soft, so that shoppers get old pages instead of errors while the catalog is unavailable.
     let purge = Purge {
         tags,
@@ -159,5 +157,9 @@ fn apply(shop: &Shop, position: &mut Position, change: CatalogChange) {
         Some(_) => shop.catalog.cache.purge(&purge),
         // After a start, the responses in Redis are still valid. The other edges have purged them.
         None => shop.catalog.cache.purge_locally(&purge),
+    }
+    // Only after the purge, because the site is read through the cache.
+    if is_site_outdated {
+        shop.pages.site.outdated.notify_one();
     }
 }
