@@ -69,6 +69,14 @@ impl Refused {
     fn broken_file() -> Self {
         Self::new(ProblemType::InvalidRequest, t!("refused-broken-file"))
     }
+
+    fn unless_success(answer: Answer) -> Result<Answer, Self> {
+        if answer.status.is_success() {
+            return Ok(answer);
+        }
+        let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
+        Err(Self(answer.status, problem))
+    }
 }
 
 impl From<ProblemResponse> for Refused {
@@ -566,10 +574,7 @@ impl Sender<'_> {
         let answer = self
             .ask(&Method::GET, path, HeaderMap::new(), Bytes::new())
             .await?;
-        if !answer.status.is_success() {
-            let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
-            return Err(Refused(answer.status, problem));
-        }
+        let answer = Refused::unless_success(answer)?;
         Ok(Resource::new(&Method::GET, path, &answer).parse()?)
     }
 

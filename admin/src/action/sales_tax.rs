@@ -1,14 +1,10 @@
 //! The forms of a US state: its registration, and its table of local rates.
 
-use axum::{
-    body::Body,
-    extract::{FromRequest, Multipart},
-};
-use http::{HeaderMap, HeaderValue, Method, Request, header};
+use axum::body::Body;
+use http::{Method, Request};
 use serde_json::{Value, json};
-use storefront_types::ProblemType;
 
-use super::{Next, Refused, Sender, upload::read_file};
+use super::{Next, Refused, Sender};
 use crate::{form::Form, i18n::t, pages::routes::TAXES};
 
 /// Precedes the code of a state.
@@ -32,28 +28,9 @@ impl Sender<'_> {
         path: &str,
         request: Request<Body>,
     ) -> Result<Next, Refused> {
-        let parts = Multipart::from_request(request, &()).await;
-        let mut parts = parts.map_err(|_| Refused::broken_file())?;
-        let part = parts
-            .next_field()
-            .await
-            .ok()
-            .flatten()
-            .ok_or_else(Refused::broken_file)?;
-        let file = read_file(part).await.map_err(|_| Refused::broken_file())?;
-        if file.len() > MAX_TABLE_BYTES {
-            return Err(Refused::new(
-                ProblemType::BodyTooLarge,
-                t!("taxes-large-file"),
-            ));
-        }
-        let csv = HeaderValue::from_static("text/csv");
-        let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, csv)]);
-        let answer = self.ask(&Method::PUT, path, headers, file).await?;
-        if !answer.status.is_success() {
-            let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
-            return Err(Refused(answer.status, problem));
-        }
+        let too_large = t!("taxes-large-file");
+        self.upload_csv(&Method::PUT, path, request, MAX_TABLE_BYTES, too_large)
+            .await?;
         Ok(Next::Link(format!("{TAXES}?done=saved")))
     }
 }

@@ -1,14 +1,14 @@
 //! Uploads an export of Shopify's customers or orders, and leads to its preview.
 
-use axum::{
-    body::Body,
-    extract::{DefaultBodyLimit, FromRequest, Multipart},
-};
+use axum::{body::Body, extract::DefaultBodyLimit};
 use futures_util::StreamExt;
 use http::{Method, Request};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 
-use super::{Next, Refused, Sender};
+use super::{
+    Next, Refused, Sender,
+    upload::{first_part, parts_of},
+};
 use crate::{
     resource::Resource,
     shopify_upload::{Import, Kind, MAX_EXPORT_BYTES, Upload},
@@ -26,14 +26,8 @@ impl Sender<'_> {
         // A file that is too large is read on, so that the browser shows the refusal.
         DefaultBodyLimit::max(2 * MAX_EXPORT_BYTES).apply(&mut request);
         let headers = request.headers().clone();
-        let parts = Multipart::from_request(request, &()).await;
-        let mut parts = parts.map_err(|_| Refused::broken_file())?;
-        let part = parts
-            .next_field()
-            .await
-            .ok()
-            .flatten()
-            .ok_or_else(Refused::broken_file)?;
+        let mut parts = parts_of(request).await?;
+        let part = first_part(&mut parts).await?;
         let name = part.file_name().unwrap_or_default();
         let name: String = name.chars().take(MAX_NAME_CHARS).collect();
         let name = utf8_percent_encode(&name, NON_ALPHANUMERIC).to_string();
@@ -45,11 +39,7 @@ impl Sender<'_> {
             kind,
         };
         let file = part.map(Result::ok).boxed();
-        let answer = upload.send(&target, file).await?;
-        if !answer.status.is_success() {
-            let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
-            return Err(Refused(answer.status, problem));
-        }
+        let answer = Refused::unless_success(upload.send(&target, file).await?)?;
         let import: Import = Resource::new(&Method::POST, kind.imports, &answer).parse()?;
         Ok(Next::Link(format!("{}/{}", kind.page, import.id)))
     }

@@ -1,20 +1,22 @@
-//! Forwards the files of a multipart form: images, product imports and downloads.
+//! Forwards the files of a multipart form: images, tables and downloads.
 
 use axum::{
     body::Body,
-    extract::{FromRequest, Multipart},
+    extract::{FromRequest, Multipart, multipart::Field},
 };
 use bytes::BytesMut;
 use catalog_api::UploadedPicture;
 use http::{HeaderMap, HeaderValue, Method, Request, header};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
-use serde_json::Value;
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 
 use super::{PRODUCT_FILE, Refused, Sender};
-pub(super) use crate::forward::read_file;
-use crate::{forward::MAX_UPLOAD_BYTES, i18n::t, resource::Resource};
+use crate::{
+    forward::{Answer, MAX_UPLOAD_BYTES, read_file},
+    i18n::t,
+    resource::Resource,
+};
 
 /// Where staff upload pictures for the home page.
 const SHOP_PICTURES: &str = "shop/pictures";
@@ -31,7 +33,37 @@ fn file_path(name: &str) -> String {
     format!("{PRODUCT_FILE}?assign=true&file_name={name}")
 }
 
+pub(super) async fn parts_of(request: Request<Body>) -> Result<Multipart, Refused> {
+    let parts = Multipart::from_request(request, &()).await;
+    parts.map_err(|_| Refused::broken_file())
+}
+
+pub(super) async fn first_part(parts: &mut Multipart) -> Result<Field<'_>, Refused> {
+    let part = parts.next_field().await.ok().flatten();
+    part.ok_or_else(Refused::broken_file)
+}
+
 impl Sender<'_> {
+    /// Sends the only file of a form as CSV. `too_large` is the refusal of one above `max_bytes`.
+    pub(super) async fn upload_csv(
+        &self,
+        method: &Method,
+        path: &str,
+        request: Request<Body>,
+        max_bytes: usize,
+        too_large: String,
+    ) -> Result<Answer, Refused> {
+        let mut parts = parts_of(request).await?;
+        let part = first_part(&mut parts).await?;
+        let file = read_file(part).await.map_err(|_| Refused::broken_file())?;
+        if file.len() > max_bytes {
+            return Err(Refused::new(ProblemType::BodyTooLarge, too_large));
+        }
+        let csv = HeaderValue::from_static("text/csv");
+        let headers = HeaderMap::from_iter([(header::CONTENT_TYPE, csv)]);
+        Refused::unless_success(self.ask(method, path, headers, file).await?)
+    }
+
     /// Sends a file that shoppers buy in chunks, so that it needs little memory.
     async fn upload_file(&self, path: &str, request: Request<Body>) -> Result<String, Refused> {
         let broken = |_| {
@@ -70,10 +102,7 @@ impl Sender<'_> {
                     let answer = self
                         .ask(&Method::POST, &path, headers, chunk.freeze())
                         .await?;
-                    if !answer.status.is_success() {
-                        let problem = serde_json::from_slice(&answer.body).unwrap_or_default();
-                        return Err(Refused(answer.status, problem));
-                    }
+                    Refused::unless_success(answer)?;
                 }
             }
         }
@@ -134,10 +163,7 @@ impl Sender<'_> {
                     file,
                 )
                 .await?;
-            let problem: Value = serde_json::from_slice(&answer.body).unwrap_or_default();
-            if !answer.status.is_success() {
-                return Err(Refused(answer.status, problem));
-            }
+            let answer = Refused::unless_success(answer)?;
             // Any block can show the picture, so the page only says where it is.
             if path == SHOP_PICTURES {
                 let UploadedPicture { src } =
