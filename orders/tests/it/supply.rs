@@ -247,6 +247,30 @@ async fn the_units_of_a_served_backorder_go_back_to_the_shelf_that_gave_them() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_returned_backorder_goes_to_its_own_shelf_after_another_has_served_a_later_one() {
+    let shop = Shop::open().await;
+    shop.stock_two("A", "made-to-order").await;
+    let mut served = Vec::new();
+    for next_shelf in ["us-2", "us-3"] {
+        let order = shop.backorder_and_free("A", "cancel").await;
+        assert_eq!(shop.location_of(&order).await, "made-to-order");
+        shop.ship(&order).await;
+        served.push(order);
+        let receipt = json!({"sku": "A", "location": next_shelf, "quantity": 2});
+        shop.post("stock/receive", receipt).await;
+    }
+    shop.orders.settle().await;
+    for (order, units) in served.iter().zip([2, 1]) {
+        let back = json!({"lines": [{"sku": "A", "quantity": units, "restock": true}]});
+        shop.post(&format!("{order}/return"), back).await;
+    }
+    shop.orders.settle().await;
+    let expected = [("us-1", 2), ("us-2", 1), ("us-3", 2)];
+    let expected = expected.map(|(at, units)| (at.to_owned(), units));
+    assert_eq!(shop.running.on_hand("A").await, expected);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_count_of_more_or_fewer_than_the_freed_units_is_all_that_the_shelves_have() {
     let shop = Shop::open().await;
     for (sku, units) in [("A", 1), ("B", 5)] {

@@ -334,12 +334,13 @@ impl Effects {
         plan: &mut Plan,
         is_plain_return: bool,
     ) -> Result<bool, NotDone> {
+        let line = (effect.order, sku);
         let has_shelf = !is_plain_return
-            || void_restocks::find_shelf(&self.states.sql, &self.inventory, sku, plan)
+            || void_restocks::find_shelf(&self.states.sql, &self.inventory, line, plan)
                 .await
                 .map_err(later)?;
-        let is_former = effect.has_kind
-            && void_restocks::is_of_former_kind(&self.states, (effect.order, sku), plan).await?;
+        let is_former =
+            effect.has_kind && void_restocks::is_of_former_kind(&self.states, line, plan).await?;
         Ok(is_former || !has_shelf)
     }
 

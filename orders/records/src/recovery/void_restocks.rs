@@ -54,12 +54,12 @@ pub(super) async fn is_of_former_kind(
 /// Sends returned units to a real location, because at the placeholder they would add to its next
 /// count. Returns `false` for untracked goods that have none.
 ///
-/// The shelf that last served backorders comes first: the goods left from there, and its count would
+/// The shelf that served the order comes first: the goods left from there, and its count would
 /// find them a second time.
 pub(super) async fn find_shelf(
     sql: &Connections,
     inventory: &InventoryClient,
-    sku: &Sku,
+    (order, sku): (OrderId, &Sku),
     plan: &mut Plan,
 ) -> Result<bool, RecordError> {
     if plan.parts.iter().all(|(at, _)| at.as_str() != PLACEHOLDER) {
@@ -74,7 +74,7 @@ pub(super) async fn find_shelf(
         Some(&at.location) != virtual_location().as_ref()
             && (at.on_hand > 0 || at.location.as_str() != PLACEHOLDER)
     };
-    let giver = last_giver(sql, sku).await?;
+    let giver = find_giver(sql, order, sku).await?;
     let shelves = stock.locations.iter().filter(is_shelf);
     let Some(shelf) = shelves.min_by_key(|at| Some(at.location.as_str()) != giver.as_deref())
     else {
@@ -90,14 +90,31 @@ pub(super) async fn find_shelf(
     Ok(true)
 }
 
-/// The location whose units have last moved to the placeholder.
-async fn last_giver(sql: &Connections, sku: &Sku) -> Result<Option<String>, DatabaseError> {
+/// The location of the first move to the placeholder after the order's sale, else of the last one.
+/// A move names no order, so among backorders that waited together, this is the giver of the oldest.
+///
+/// The move after a count or a receipt of staff takes its orders along, so it served none that is
+/// still at the placeholder.
+async fn find_giver(
+    sql: &Connections,
+    order: OrderId,
+    sku: &Sku,
+) -> Result<Option<String>, DatabaseError> {
     let find = sqlx::query_scalar::<_, String>(
-        "select movement #>> '{changes,0,location}' from stock_movement
-         where sku = $1 and movement ->> 'kind' = 'moved' and movement #>> '{changes,1,location}' = $2
-         order by version desc limit 1",
+        "select moved.movement #>> '{changes,0,location}' from stock_movement moved
+         where moved.sku = $1 and moved.movement ->> 'kind' = 'moved' and moved.movement #>> '{changes,1,location}' = $2
+         order by case when moved.version > (
+                 select sale.version from stock_movement sale
+                 where sale.sku = $1 and sale.movement ->> 'id' = $3 and sale.movement ->> 'kind' in ('purchased', 'confirmed') limit 1
+             ) and not exists (
+                 select from stock_movement cause left join stock_command author on author.id = (cause.movement ->> 'id')::uuid
+                 where cause.sku = $1 and cause.version = moved.version - 1
+                     and (cause.movement ->> 'kind' = 'counted' or author.id is not null)
+             ) then moved.version end nulls last, moved.version desc
+         limit 1",
     );
     let find = find.bind(sku.as_str()).bind(PLACEHOLDER);
+    let find = find.bind(order.to_string());
     within(find.fetch_optional(sql)).await
 }
 
