@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use futures_util::{
-    future::{BoxFuture, join_all, try_join_all},
+    future::{BoxFuture, join_all},
     stream::BoxStream,
 };
 use sqlx::{
@@ -143,7 +143,9 @@ impl Connections {
             statements(&mut held).await?;
             Ok::<_, Error>(held)
         };
-        let all = try_join_all((0..REHEARSED_CONNECTIONS).map(rehearse)).await?;
+        // A cancelled statement would leave its error to the pool, which logs it as a warning.
+        let all = join_all((0..REHEARSED_CONNECTIONS).map(rehearse)).await;
+        let all = all.into_iter().collect::<Result<Vec<Held>, Error>>()?;
         all.into_iter().for_each(|held| self.keep_warm(held));
         Ok(())
     }
