@@ -63,6 +63,9 @@ pub struct DraftContent {
     pub shipping_price: Option<i64>,
     #[serde(default)]
     pub gift_cards: Vec<EnteredCard>,
+    /// As the catalog said when staff saved the draft.
+    #[serde(default)]
+    pub has_digital_goods: bool,
 }
 
 impl From<DraftFields> for DraftContent {
@@ -72,6 +75,7 @@ impl From<DraftFields> for DraftContent {
             unit_prices: BTreeMap::new(),
             shipping_price: None,
             gift_cards: Vec::new(),
+            has_digital_goods: false,
         }
     }
 }
@@ -114,6 +118,11 @@ impl DraftContent {
             fields,
             ..self
         }
+    }
+
+    /// Whoever buys the draft obtains codes, keys or downloads, or spends a customer's store credit.
+    pub fn has_secrets(&self) -> bool {
+        self.has_digital_goods || !self.gift_cards.is_empty()
     }
 
     /// In the sequence of the lines.

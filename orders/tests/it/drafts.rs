@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_support::{Client, Reply, Request, ServiceProcess, Shopper, Staff};
+use test_support::{Client, Reply, Request, ServiceProcess, Shopper, Staff, eventually};
 
 use super::{
     paying::{LONG_MS, Shop},
@@ -194,4 +194,18 @@ async fn an_added_item_follows_its_order_and_an_open_draft_is_personal_data() {
     let erase = accounts.post(orders_api::paths::PERSONAL_DATA_ERASURES, &person);
     erase.await.expect_success();
     staff.get(&path_of(&unsent)).await.expect(404);
+
+    running.sell("CARD", "gift_card", 2_500, None).await;
+    let card = fields(&json!({"lines": [{"sku": "CARD", "quantity": 1}]}));
+    let gift = eventually("the catalog to know the card", async || {
+        let saved = staff.post("drafts", &card).await;
+        (saved.status == 201).then(|| saved.json())
+    })
+    .await;
+    assert!(gift["payment_link"].is_string(), "{gift}");
+    let clerk = as_staff(&orders, &[Permission::Sell]);
+    let seen = clerk.read(&path_of(&gift)).await;
+    assert_eq!(seen["payment_link"], Value::Null);
+    let lamps = clerk.command("drafts", fields(&json!({}))).await;
+    assert!(lamps["payment_link"].is_string(), "{lamps}");
 }

@@ -131,7 +131,12 @@ async fn an_exchange_moves_only_the_difference_and_happens_once() {
     let dearer = exchange(&order, &lamps).new_key().await.expect(200).json();
     assert_eq!(dearer["state"], "open");
     assert!(dearer["payment_link"].is_string(), "{dearer}");
-    let path = format!("drafts/{}/quote", dearer["id"].as_str().unwrap());
+    let draft = format!("drafts/{}", dearer["id"].as_str().unwrap());
+    let link = staff.read(&draft).await["payment_link"].clone();
+    assert_eq!(link, dearer["payment_link"]);
+    let without_link = support.read(&draft).await;
+    assert_eq!(without_link["payment_link"], Value::Null);
+    let path = format!("{draft}/quote");
     assert_eq!(staff.read(&path).await["to_pay"]["amount"], 1_300);
     let sold_out = swap("M", "XL");
     let preview = act(&staff, &order, "exchanges/preview", &sold_out).await;

@@ -135,6 +135,8 @@ impl App {
         }
         let goods = self.goods_of_draft(context, &content).await?;
         content.fields.currency = goods.currency();
+        let lines = orders_checkout::lines(&goods);
+        content.has_digital_goods = lines.iter().any(|line| line.supply.is_digital());
         check_sellers(&content, &goods)?;
         Ok((content, goods))
     }

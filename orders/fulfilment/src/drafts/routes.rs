@@ -29,14 +29,19 @@ use super::{
     placing::no_such_draft,
     unit::outdated,
 };
-use crate::{app::App, redaction::check_may_set_contact, staff_checkout::id_of};
+use crate::{
+    app::App,
+    redaction::{check_may_set_contact, may_see_secrets},
+    staff_checkout::id_of,
+};
 
 /// A draft with the fields of `DraftFields`. A placed one has `order` in their place.
 #[derive(Serialize, ToSchema)]
 struct DraftOrder {
     id: Uuid,
     version: i64,
-    /// Whoever has it sees the address, and can buy the draft.
+    /// Whoever has it sees the address, and can buy the draft. With digital goods or store credit, it
+    /// needs the permission `gift-cards`.
     payment_link: Option<String>,
     order: Option<LinkedOrder>,
     created_by: String,
@@ -81,10 +86,15 @@ fn draft_id(text: &str) -> Result<Uuid, ProblemResponse> {
 impl App {
     fn shown_draft(&self, draft: &StoredDraft) -> DraftOrder {
         let fields = draft.content.as_ref().map(|content| &content.fields);
+        let has_secrets = draft
+            .content
+            .as_ref()
+            .is_some_and(DraftContent::has_secrets);
+        let shows_link = fields.is_some() && (!has_secrets || may_see_secrets());
         DraftOrder {
             id: draft.id,
             version: draft.version,
-            payment_link: fields.map(|_| self.payment_link(draft)),
+            payment_link: shows_link.then(|| self.payment_link(draft)),
             order: draft.order.map(LinkedOrder::from),
             created_by: draft.created_by.clone(),
             created_at: draft.created_at,
@@ -136,17 +146,15 @@ impl App {
         content: DraftContent,
         before: Option<&DraftFields>,
     ) -> Result<DraftContent, ProblemResponse> {
-        let (content, goods) = self.checked_draft(context, content).await?;
+        let (content, _) = self.checked_draft(context, content).await?;
         let fields = &content.fields;
         let is_known = before
             .is_some_and(|known| known.discount == fields.discount && known.lines == fields.lines);
         if fields.discount.is_some() && !is_known && !staff.has(Permission::Discounts) {
             return Err(missing_permission(Permission::Discounts));
         }
-        let lines = orders_checkout::lines(&goods);
-        let has_digital_goods = lines.iter().any(|line| line.supply.is_digital());
         // Whoever edits the draft of an exchange chooses what the store credit buys, and for whom.
-        check_may_set_contact(has_digital_goods || !content.gift_cards.is_empty())?;
+        check_may_set_contact(content.has_secrets())?;
         match self.price_draft(context, &content).await {
             // An outage of the quote hook says nothing about the draft.
             Err(refusal) if refusal.0.status < 500 => Err(refusal),
