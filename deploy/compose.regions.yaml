@@ -24,7 +24,9 @@ x-shop: &shop
   logging: *logging
   stop_grace_period: 35s
   healthcheck: {test: [CMD, check-ready], interval: 5s, start_period: 60s}
-  depends_on: {secrets: {condition: service_completed_successfully}}
+  depends_on:
+    secrets: {condition: service_completed_successfully}
+    check-stores: {condition: service_completed_successfully}
 
 x-redis: &redis
   image: ${REDIS_IMAGE:-docker.io/library/redis:7}

@@ -19,7 +19,10 @@ x-shop: &shop
   # An edge finishes open requests for up to 30 s.
   stop_grace_period: 35s
   healthcheck: {test: [CMD, check-ready], interval: 5s, start_period: 60s}
-  depends_on: {secrets: {condition: service_completed_successfully}}
+  # Podman runs these again at each start, and fails if one of them depends on another that has ended.
+  depends_on: &preparations
+    secrets: {condition: service_completed_successfully}
+    check-stores: {condition: service_completed_successfully}
 
 x-addresses: &addresses
   REGION: eu
@@ -54,6 +57,7 @@ x-stores: &stores
   cap_add: [DAC_OVERRIDE]
   restart: "no"
   healthcheck: {disable: true}
+  depends_on: []
   volumes: ["inventory:/data:ro", "postgres:/postgres:ro", "stores:/stores"]
 
 services:
@@ -116,7 +120,7 @@ services:
       TRUSTED_PROXIES: ${TRUSTED_PROXIES:-10.0.0.0/8,172.16.0.0/12,192.168.0.0/16}
     ports: ["${ADMIN_PORT:-127.0.0.1:8090}:8000"]
     volumes: ["admin-secrets:/secrets:ro"]
-    depends_on: {record-stores: {condition: service_completed_successfully}}
+    depends_on: {<<: *preparations, record-stores: {condition: service_completed_successfully}}
 
   inventory:
     <<: *shop
@@ -143,7 +147,7 @@ services:
     # PostgreSQL waits for its clients after SIGTERM, but not after SIGINT.
     stop_signal: SIGINT
     stop_grace_period: 35s
-    depends_on: {secrets: {condition: service_completed_successfully}}
+    depends_on: *preparations
     volumes: ["postgres-secrets:/docker-entrypoint-initdb.d:ro", "postgres:/var/lib/postgresql/data"]
 
   redis: &redis
@@ -168,7 +172,7 @@ services:
     command: [deploy, secrets, /secrets]
     restart: "no"
     healthcheck: {disable: true}
-    depends_on: {check-stores: {condition: service_completed_successfully}}
+    depends_on: []
     volumes: &secrets-volumes
       - secrets:/secrets
       - accounts-secrets:/secrets/accounts
@@ -188,10 +192,9 @@ services:
     healthcheck: {disable: true}
     volumes: *secrets-volumes
 
-  # PostgreSQL and the inventory fill an empty volume with an empty store. So nothing starts if a volume has lost its data.
+  # PostgreSQL and the inventory fill an empty volume with an empty store. So no service starts if a volume has lost its data.
   check-stores:
     <<: *stores
-    depends_on: []
     stop_signal: SIGKILL
     command:
       - sh
