@@ -6,6 +6,7 @@ Run it as root on a test machine with podman, podman-compose and nftables. It ne
 
     PROGRAMS=FOLDER deploy/docker/test.py [FAULT...]
     PROGRAMS=FOLDER deploy/docker/test.py drills [DRILL...]     runs drills of `chaos` through the site file instead
+    PROGRAMS=FOLDER deploy/docker/test.py stores                only checks that the shop does not start with an emptied volume
 
 PROGRAMS is a folder with the built programs of the shop. Without it, a container builds them, which needs an image with Rust.
 """
@@ -286,6 +287,7 @@ def start(check: Callable[[Shopper, str], None]) -> str:
     began = time.time()
     limit(900, "the start of the shop")
     compose("up", "--detach")
+    last_reason = ""
     while True:
         try:
             stock = json.loads(podman("exec", "inventory", "inventoryctl", "--output", "json", "stock"))
@@ -294,8 +296,60 @@ def start(check: Callable[[Shopper, str], None]) -> str:
                 check(Shopper(region), sku)
             print(f"Shoppers can buy in all regions after {time.time() - began:.0f} s", flush=True)
             return sku
-        except (RuntimeError, OSError, ValueError, AssertionError):
+        except (RuntimeError, OSError, ValueError, AssertionError) as error:
+            reason = repr(error)[:200]
+            if reason != last_reason:
+                print(f"Waiting for the shop: {reason}", flush=True)
+            last_reason = reason
             time.sleep(2)
+
+
+def count_orders() -> int:
+    return int(podman("exec", "postgres", "psql", "--username=postgres", "--dbname=orders", "-XAtc", "select count(*) from shop_order"))
+
+
+def refuses_empty(volume: str) -> None:
+    """Empties a volume of the stopped shop, tries to start, and puts the files back."""
+    limit(600, f"the refusal of the empty volume {volume}")
+    folder = pathlib.Path(run("podman", "volume", "inspect", "--format", "{{.Mountpoint}}", f"{PROJECT}_{volume}").strip())
+    with tempfile.TemporaryDirectory(dir=folder.parent) as kept:
+        names = os.listdir(folder)
+        for name in names:
+            os.rename(folder / name, pathlib.Path(kept, name))
+        up = subprocess.Popen([*COMPOSE, "up", "--detach"], env={**os.environ, **SETTINGS}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        try:
+            logs = ["podman", "logs", f"{PROJECT}_check-stores_1"]
+            while f"The volume {volume} has lost" not in subprocess.run(logs, capture_output=True, text=True, timeout=60).stderr:
+                assert up.poll() is None, f"`up` has ended, and check-stores has not named the volume {volume}"
+                time.sleep(1)
+            time.sleep(FAULT_S)
+            running = run("podman", "ps", "--format", "{{.Names}}", "--filter", f"name={PROJECT}_").split()
+            services = {name.split("_")[1] for name in running if "redis" not in name} - {"secrets", "check-stores", "record-stores"}
+            assert not services, f"{services} run with the empty volume {volume}"
+            assert not os.listdir(folder), f"the volume {volume} has a new store"
+        finally:
+            up.kill()
+            up.wait()
+        compose("down")
+        for name in names:
+            os.rename(pathlib.Path(kept, name), folder / name)
+    print(f"The shop does not start with the empty volume {volume}", flush=True)
+
+
+def stores() -> None:
+    """Follows the part about Compose in docs/operate/data.md."""
+    try:
+        start(Shopper.order)
+        assert podman("wait", "record-stores").strip() == "0", "record-stores has failed"
+        orders = count_orders()
+        compose("down")
+        for volume in ["postgres", "inventory"]:
+            refuses_empty(volume)
+        start(Shopper.order)
+        assert count_orders() >= orders + len(PORTS), "the shop has lost orders"
+    finally:
+        signal.alarm(0)
+        delete()
 
 
 def drills(names: list[str]) -> None:
@@ -327,6 +381,10 @@ def main():
     build()
     if sys.argv[1:2] == ["drills"]:
         return drills(sys.argv[2:] or ["region-loss", "region-partition", "leader-pause"])
+    if sys.argv[1:] == ["stores"]:
+        return stores()
+    if not sys.argv[1:]:
+        stores()
     load = None
     try:
         sku = start(Shopper.visit)
