@@ -17,6 +17,7 @@ use tantivy::{
     schema::{Field, IndexRecordOption, NumericOptions, Schema, TextFieldIndexing, TextOptions},
     store::{Compressor, ZstdCompressor},
 };
+use texts::html::plain;
 use time::OffsetDateTime;
 
 use super::{
@@ -329,7 +330,7 @@ pub(crate) fn document(
     }
     analyzers
         .own
-        .add(&without_tags(&content.description), &mut described);
+        .add(&plain(&content.description), &mut described);
     for (language, translation) in &content.translations {
         if let Some(handle) = &translation.handle {
             document.add_u64(fields.name, key(handle));
@@ -344,7 +345,7 @@ pub(crate) fn document(
         translation
             .description
             .iter()
-            .for_each(|html| analyzer.add(&without_tags(html), &mut described));
+            .for_each(|html| analyzer.add(&plain(html), &mut described));
     }
     document.add_text(fields.word, &terms.words);
     document.add_text(fields.stem, terms.stems + &terms.parts);
@@ -415,15 +416,4 @@ pub(crate) fn document(
         document.add_u64(fields.price, *price);
     }
     Ok(document)
-}
-
-/// The text of HTML. Descriptions are clean, so each `<` begins a tag.
-pub(crate) fn without_tags(html: &str) -> String {
-    let mut parts = html.split('<');
-    let mut text = parts.next().unwrap_or_default().to_owned();
-    for part in parts {
-        text.push(' ');
-        text.push_str(part.split_once('>').map_or("", |(_, text)| text));
-    }
-    text
 }
