@@ -4,6 +4,7 @@ sellers = Verkäufer
 role-seller = Verkäufer
 logged-seller = den Verkäufer
 sellers-none = Andere Unternehmen können in Ihrem Shop verkaufen. Sie stellen ihre Waren ein und versenden sie, und Kunden zahlen einmal für alles.
+sellers-not-offered = Der Marktplatz für andere Verkäufer ist in Ihrem Land nicht verfügbar.
 sellers-add = Verkäufer hinzufügen
 sellers-add-help = Auf der nächsten Seite laden Sie eine Person ein, die den Rest ausfüllt. Nur Unternehmen in der EU können verkaufen.
 sellers-company = Name des Unternehmens

@@ -147,6 +147,7 @@ settings-states-one-field = Füllen Sie nur eines der beiden Felder aus.
 settings-states-none-left = Es bleibt kein Gebiet übrig. Um dorthin nicht mehr zu liefern, leeren Sie das Feld und wählen Sie das Land ab.
 settings-states-need-country = Wählen Sie dieses Land oben aus, oder leeren Sie das Feld.
 settings-rules-for-consumers = Verbraucherrecht
+settings-rules-of-main-country = Wie das Hauptland
 settings-as-main-country-eu = Wie das Hauptland: EU-Recht in der EU und im EWR
 settings-prices-include-tax = Preise enthalten die Steuer
 settings-shipping-tax = Steuer auf den Versand

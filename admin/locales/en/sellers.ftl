@@ -4,6 +4,7 @@ sellers = Sellers
 role-seller = seller
 logged-seller = seller
 sellers-none = Other companies can sell in your shop. They add their items and ship them, and customers pay once for all.
+sellers-not-offered = The marketplace for other sellers is not available in your country.
 sellers-add = Add seller
 sellers-add-help = On the next page, you invite a person who fills in the rest. Only companies in the EU can sell.
 sellers-company = Company name

@@ -147,6 +147,7 @@ settings-states-one-field = Fill in only one of the two fields.
 settings-states-none-left = No state is left. To stop shipping there, empty this field and uncheck the country.
 settings-states-need-country = Check this country above, or empty this field.
 settings-rules-for-consumers = Consumer rules
+settings-rules-of-main-country = As the default country
 settings-as-main-country-eu = As the default country: EU rules in the EU and the EEA
 settings-prices-include-tax = Prices include tax
 settings-shipping-tax = Tax on shipping

@@ -96,7 +96,10 @@ async fn a_shop_without_sellers_has_no_field_for_them() {
 async fn the_settings_offer_sellers_only_under_eu_law() {
     for (country, is_offered) in [("US", false), ("AT", true)] {
         let business = json!({"country": country, "zone": "UTC"});
-        let shop = Shop::start(&[("GET business", 200, business)]).await;
+        let none = ("GET sellers", 200, json!({"items": []}));
+        let shop = Shop::start(&[("GET business", 200, business), none]).await;
+        let page = shop.open("/sellers").await.text;
+        assert_eq!(page.contains("in the EU"), is_offered, "{country}");
         let page = shop.open("/settings").await.text;
         assert_eq!(page.contains("href=\"/sellers\""), is_offered, "{country}");
     }
