@@ -312,6 +312,7 @@ pub(crate) async fn preview_exchange(
     let wanted = body.wanted(&request.command, Uuid::nil());
     let plan = Box::pin(app.plan(&context, &order, wanted)).await?;
     let refund = preview(&order, &plan.command)?;
+    app.check_credit(&request, &plan.command, &refund).await?;
     let shown = app.shown_plan(&context, &plan, refund).await?;
     Ok(private(StatusCode::OK, &shown))
 }

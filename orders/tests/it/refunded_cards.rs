@@ -223,6 +223,8 @@ async fn the_money_of_a_blocked_card_becomes_no_store_credit() {
     card.set_blocked(&orders, true).await;
     let refused = credit().await;
     refused.expect(409).has("no_credit_from_blocked_card");
+    let shown = act(&staff, order, "refund/preview", &lamp).await;
+    shown.expect(409).has("no_credit_from_blocked_card");
     card.set_blocked(&orders, false).await;
     credit().await.expect(200);
     let issued = "gift_card where credit_order is not null";

@@ -47,6 +47,26 @@ impl App {
         found.ok_or_else(no_such_order)
     }
 
+    /// Fails if `command` would be refused its store credit, which depends on more than the order.
+    pub(crate) async fn check_credit(
+        &self,
+        request: &TransitionRequest,
+        command: &OrderCommand,
+        shown: &RefundPreview,
+    ) -> Result<(), ProblemResponse> {
+        if shown.breakdown.to_store_credit > 0 {
+            let request = TransitionRequest {
+                command: command.clone(),
+                key: None,
+                seen: None,
+                ..request.clone()
+            };
+            let tried = Box::pin(self.states.dry_run(&request)).await;
+            tried.map_err(|error| refusal(request.order, error))?;
+        }
+        Ok(())
+    }
+
     async fn show_preview(
         &self,
         (staff, id, headers): (Staff, String, HeaderMap),
@@ -73,6 +93,7 @@ impl App {
             self.settlement.try_read_refunds(request.order).await;
             shown = preview(&self.current(request.order).await?, &request.command)?;
         }
+        self.check_credit(&request, &request.command, &shown).await?;
         Ok(private(StatusCode::OK, &shown))
     }
 }
