@@ -101,12 +101,16 @@ fn check(book: &mut AddressBook, known: &[Address]) -> Result<(), ProblemRespons
         if known.contains(address) {
             continue;
         }
-        match address.clone().deliverable() {
-            Ok(checked) => *address = checked,
-            Err(mistakes) => {
-                let (field, reason) = mistakes.into_iter().next().unwrap_or_default();
-                return Err(invalid_field(&format!("items[{nth}].{field}"), reason));
+        // Only the checkout knows whether the price needs a region.
+        let mistakes = match address.clone().validated() {
+            Ok(checked) => {
+                *address = checked;
+                address.postcode_mistakes()
             }
+            Err(mistakes) => mistakes,
+        };
+        if let Some((field, reason)) = mistakes.into_iter().next() {
+            return Err(invalid_field(&format!("items[{nth}].{field}"), reason));
         }
     }
     Ok(())

@@ -67,6 +67,8 @@ async fn an_address_of_any_script_has_one_spelling() {
     elsewhere["region"] = json!("Texas");
     let problem = save(&elsewhere).await.expect(400).json();
     assert_eq!(problem["invalid_params"][0]["name"], "items[0].postal_code");
+    elsewhere["region"] = Value::Null;
+    save(&elsewhere).await.expect(200);
     let mut unknown = address;
     unknown["region"] = json!("Califronia");
     let problem = save(&unknown).await.expect(400).json();

@@ -14,9 +14,9 @@ pub(crate) const MAX_FIELD: usize = 120;
 const NO_POSTCODES: &str = "AE AG AO AW BF BI BJ BO BS BW BZ CD CF CG CI CK CM DJ DM ER FJ GA GD GH GM GQ GY HK IE JM KI KM KN KP LY ML MO MR \
     MW NR NU PA QA RW SB SC SL SR ST SX SY TD TF TG TK TL TO TV UG VU YE ZW";
 
-/// Countries where the state decides about the tax, or where carriers sell no label without it.
-/// Elsewhere the postcode is enough, also if forms ask for the region.
-const NO_ORDER_WITHOUT_REGION: &str = "AU CA IN US";
+/// Countries where the state can decide about tax and shipping. Elsewhere the postcode is enough,
+/// also if forms ask for the region.
+const PRICED_BY_REGION: &str = "AU CA IN US";
 
 /// The digits of a ZIP code, and those of a ZIP+4 code.
 const ZIP_DIGITS: usize = 5;
@@ -164,20 +164,39 @@ impl Address {
         Err(mistakes)
     }
 
-    /// Says why the postcode and the region name no place that can be delivered to and taxed.
+    /// Fills in a missing region of a validated address, if its postcode names one.
+    #[must_use]
+    pub fn with_derived_region(mut self) -> Self {
+        if self.region.is_none() {
+            self.region = postcode::region_of(&self.country, &self.postal_code).map(str::to_owned);
+        }
+        self
+    }
+
+    /// Like [`Self::postcode_mistakes`], and also names a missing region that can decide about the
+    /// price.
+    pub fn place_mistakes(&self) -> Vec<(&'static str, Message)> {
+        let folded = code::fold(&self.country);
+        let country = folded.as_str();
+        let region = region::compared(country, self.region.as_deref().unwrap_or_default());
+        let mut mistakes = Vec::new();
+        if region.is_empty() && PRICED_BY_REGION.split(' ').any(|code| code == country) {
+            mistakes.push(("region", messages::region_required(country)));
+        }
+        mistakes.extend(self.postcode_mistakes());
+        mistakes
+    }
+
+    /// Says why the postcode cannot be one of the country, or of the region if the address has one.
     ///
     /// [`Self::validated`] does not ask this, because stored and imported addresses, billing addresses
     /// and repeated requests must stay valid.
-    pub fn place_mistakes(&self) -> Vec<(&'static str, Message)> {
+    pub fn postcode_mistakes(&self) -> Vec<(&'static str, Message)> {
         let folded = code::fold(&self.country);
         let country = folded.as_str();
         let postal_code = postcode::written(country, &self.postal_code);
         let region = region::compared(country, self.region.as_deref().unwrap_or_default());
-        let mut needing = NO_ORDER_WITHOUT_REGION.split(' ');
         let mut mistakes = Vec::new();
-        if region.is_empty() && needing.any(|code| code == country) {
-            mistakes.push(("region", messages::region_required(country)));
-        }
         if !postcode::is_well_formed(country, &postal_code) {
             let example = postcode::example(country).unwrap_or_default();
             mistakes.push(("postal_code", messages::invalid_postal_code(example)));
@@ -365,6 +384,8 @@ mod tests {
                 ..address(country, postal_code)
             };
             assert!(typed.clone().validated().is_ok(), "{typed:?}");
+            let has_wrong_postcode = !typed.postcode_mistakes().is_empty();
+            assert_eq!(has_wrong_postcode, expected.contains("postal_code"));
             let mistakes = typed.clone().deliverable().err().unwrap_or_default();
             let fields: Vec<&str> = mistakes.iter().map(|(field, _)| *field).collect();
             assert_eq!(fields.join(" "), expected, "{typed:?}");

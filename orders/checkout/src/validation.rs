@@ -32,9 +32,12 @@ pub fn checked_contact(
     parse_contact(contact, country).map_err(|(field, reason)| invalid_field(field, reason))
 }
 
-/// Refuses a new delivery address whose postcode or region cannot be right.
+/// Refuses a new delivery address whose postcode cannot be right, or whose region is missing.
 pub fn check_place(address: &Address) -> Result<(), ProblemResponse> {
-    let mistakes = address.place_mistakes();
+    refuse_address(address.place_mistakes())
+}
+
+pub(crate) fn refuse_address(mistakes: Vec<(&'static str, Message)>) -> Result<(), ProblemResponse> {
     if mistakes.is_empty() {
         return Ok(());
     }
@@ -46,7 +49,7 @@ pub fn check_place(address: &Address) -> Result<(), ProblemResponse> {
 }
 
 /// Cleans and checks all fields, so that one response names all mistakes. The request may repeat an
-/// earlier one, so the checkout itself calls [`check_place`].
+/// earlier one, so the checkout itself checks postcode and region.
 pub fn checked(mut request: CheckoutRequest) -> Result<CheckoutRequest, ProblemResponse> {
     let mut problem = Problem::new(ProblemType::InvalidRequest);
     let country = code::fold(&request.delivery_address.country).parse().ok();

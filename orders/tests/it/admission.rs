@@ -52,7 +52,8 @@ async fn shoppers_and_staff_meet_the_same_rules_for_postcode_and_state() {
     for (to, code) in [
         (austin("OR", "78701"), "postal_code_outside_region"),
         (austin("TX", "ABC"), "invalid_postal_code"),
-        (austin("", "78701"), "region_required"),
+        // Its first digits are those of Oklahoma.
+        (austin("", "73301"), "region_required"),
     ] {
         let checkout = quoted(&ada, &to).await;
         assert_eq!(refusal(ada.checkout(checkout).key("same").await), code);
@@ -77,6 +78,16 @@ async fn shoppers_and_staff_meet_the_same_rules_for_postcode_and_state() {
     let repaired = correct(json!({"region": "Texas"})).await.expect(200).json();
     assert_eq!(repaired["order"]["delivery_address"]["region"], "TX");
     assert_eq!(repaired["order"]["total"], order["total"]);
+
+    // A client of an earlier release sends no state.
+    let bob = new_guest(&orders);
+    bob.fill(&[("LAMP", 1)]).await;
+    let checkout = quoted(&bob, &austin("", "78701")).await;
+    let derived = bob.checkout(checkout).key("bob").await.expect(201).json();
+    assert_eq!(derived["delivery_address"]["region"], "TX");
+    assert_eq!(derived["total"], order["total"]);
+    let sydney = json!({"name": "Ada", "line1": "1 George St", "city": "Sydney", "postal_code": "2000", "country": "AU"});
+    by_phone(&orders, &sydney).await.expect(201);
 
     // A shop that existed before it named its country keeps selling.
     let later = running.orders(None, &["--shop-country", "US"]).await;

@@ -110,6 +110,7 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
 
     for (state, zip, line, expected) in [
         ("TX", "78701", ("LAMP", 5), 891),
+        ("", "78701", ("LAMP", 5), 891),
         ("TX", "75201", ("LAMP", 5), 675),
         ("TX", "78701", ("SEEDS", 1), 0),
         ("PA", "19103", ("SHIRT", 1), 0),
@@ -119,7 +120,7 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
         let tax = tax(staff, parcel(state, zip, &[line])).await;
         assert_eq!(tax, expected, "{line:?} to {state} {zip}");
     }
-    for (state, zip) in [("OR", "78701"), ("", "78701"), ("TX", "ABC")] {
+    for (state, zip) in [("OR", "78701"), ("", "73301"), ("TX", "ABC")] {
         price(staff, parcel(state, zip, &[("LAMP", 1)]))
             .await
             .expect(400);

@@ -2,7 +2,7 @@
 
 mod patterns;
 
-pub use patterns::{example, fits_region, is_well_formed};
+pub use patterns::{example, fits_region, is_well_formed, region_of};
 
 use crate::code;
 

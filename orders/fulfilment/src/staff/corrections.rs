@@ -5,7 +5,7 @@ use std::{collections::BTreeMap, sync::Arc};
 use axum::extract::{Path, State};
 use http::HeaderMap;
 use orders_api::{Address, Contact, OrderDetail, RatesSource, messages, paths::admin};
-use orders_checkout::{CartRecord, check_place, checked_contact, destination, lines, not_bought};
+use orders_checkout::{CartRecord, checked_contact, destination, lines, not_bought};
 use orders_http::{Answer, database_failed};
 use orders_pricing::{DeliveryPlace, Settings};
 use orders_records::{OrderAggregate, OrderCommand, TransitionRequest};
@@ -56,10 +56,11 @@ impl App {
         let keeps_postcode = old.postal_code == address.postal_code;
         let keeps_region = place(old)? == place(address)?;
         if !(keeps_postcode && keeps_region) {
-            check_place(address)?;
+            self.checkouts.check_address(address).await?;
         }
         // An earlier release accepted it. The parcel still goes where the shopper meant it to.
         let is_repair = !old.place_mistakes().is_empty()
+            && address.place_mistakes().is_empty()
             && old.country == address.country
             && (keeps_postcode || keeps_region);
         if is_repair {

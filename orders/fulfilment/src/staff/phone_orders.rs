@@ -9,7 +9,7 @@ use orders_api::{
     WayToPay, messages, paths::admin,
 };
 use orders_checkout::{
-    Bought, CartRecord, NotBought, check_place, checked, destination, not_bought,
+    Bought, CartRecord, NotBought, checked, destination, not_bought,
 };
 use orders_http::{Answer, database_failed, no_such_order, required_key};
 use orders_pricing::Id;
@@ -166,7 +166,7 @@ pub(crate) async fn create(
     if !cart.lines.is_empty() {
         let cart = checkouts.copy_rates(&shared, &owner).await?.unwrap_or(cart);
         if order.only_price {
-            check_place(address)?;
+            checkouts.check_address(address).await?;
             let quote = checkouts.quote_response(&owner, cart, wanted).await;
             checkouts.copy_rates(&owner, &shared).await?;
             return Ok(private(StatusCode::OK, &quote.map_err(not_bought)?));

@@ -77,10 +77,38 @@ pub fn fits_region(country: &str, region: &str, written: &str) -> bool {
     row.matches("", &code) || others.any(|beginning| code.starts_with(beginning))
 }
 
+/// The code of the US state or Canadian province of a whole postcode. `None` if the patterns of
+/// several match.
+pub fn region_of(country: &str, written: &str) -> Option<&'static str> {
+    let code = compact(country, written);
+    let mut regions = PLACES.iter().filter_map(|(&place, row)| {
+        let region = place.strip_prefix(country)?.strip_prefix('-')?;
+        row.matches("", &code).then_some(region)
+    });
+    let region = regions.next()?;
+    (regions.next().is_none() && is_well_formed(country, written)).then_some(region)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::{postcode::written, region};
+
+    #[test]
+    fn a_postcode_names_its_region_only_if_that_is_clear() {
+        for (country, postcode, expected) in [
+            ("US", "78701", Some("TX")),
+            ("US", "10001-1234", Some("NY")),
+            ("US", "73301", None),
+            ("US", "787", None),
+            ("US", "", None),
+            ("CA", "V6B 1A1", Some("BC")),
+            ("CA", "K1A 0B1", None),
+            ("AU", "2000", None),
+        ] {
+            assert_eq!(region_of(country, postcode), expected, "{postcode}");
+        }
+    }
 
     #[test]
     fn every_row_accepts_its_own_postcodes() {

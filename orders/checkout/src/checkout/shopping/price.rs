@@ -37,7 +37,12 @@ impl Checkouts {
         postal_code: &str,
     ) -> Option<DeliveryPlace> {
         let country = country?;
-        let region = region.cloned();
+        let derived = || {
+            let written = texts::postcode::written(country.as_str(), postal_code);
+            texts::postcode::region_of(country.as_str(), &written).map(str::to_owned)
+        };
+        let given = region.filter(|region| !region.trim().is_empty());
+        let region = given.cloned().or_else(derived);
         Some(match self.quotes.settings.get().await {
             Some(settings) => settings.place(country, region, postal_code),
             None => Place { country, region }.with_code().into(),

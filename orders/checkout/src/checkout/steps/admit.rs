@@ -1,14 +1,15 @@
 //! The conditions of a new order. They may be stricter than those of an earlier release or setting, so
 //! a refusal is only a proposal: the inventory still returns the order of a repeated request.
 
-use orders_api::{NO_PAYMENT_METHOD, messages};
-use storefront_service::invalid_field;
+use orders_api::{Address, NO_PAYMENT_METHOD, messages};
+use storefront_service::{ProblemResponse, invalid_field};
+use storefront_types::Country;
 
 use super::request::Asked;
 use crate::{
     cart::CartRecord,
     checkout::checkouts::{Checkouts, NotBought},
-    validation::check_place,
+    validation::{check_place, refuse_address},
 };
 
 impl Checkouts {
@@ -18,11 +19,27 @@ impl Checkouts {
             let problem = invalid_field("way_to_pay", messages::no_payment_method()).0;
             Some(problem.member("reason", NO_PAYMENT_METHOD))
         } else {
-            check_place(address).err().map(|refusal| refusal.0)
+            let checked = self.check_address(address).await;
+            checked.err().map(|refusal| refusal.0)
         };
         match refusal {
             Some(problem) => Err(NotBought::Inadmissible(Box::new(problem))),
             None => Ok(()),
+        }
+    }
+
+    /// Refuses a validated address that cannot be delivered to or taxed. Released clients send no
+    /// region, so it may be missing unless the price depends on it and the postcode does not name it.
+    pub async fn check_address(&self, address: &Address) -> Result<(), ProblemResponse> {
+        let settings = self.quotes.settings.get().await;
+        let country = address.country.parse::<Country>().ok();
+        let has_regions = settings
+            .zip(country)
+            .is_some_and(|(settings, country)| settings.has_regions(country));
+        if has_regions {
+            check_place(&address.clone().with_derived_region())
+        } else {
+            refuse_address(address.postcode_mistakes())
         }
     }
 

@@ -226,7 +226,7 @@ impl Checkouts {
             key: asked.key.clone(),
             contact: request.contact.clone(),
             wants_news: self.wants_news,
-            address: request.delivery_address.clone(),
+            address: request.delivery_address.clone().with_derived_region(),
             titles: lines.map(|line| cart.title_of(&line.sku)).collect(),
             no_shipping: services.map(|line| line.sku.clone()).collect(),
             priced: Priced {
