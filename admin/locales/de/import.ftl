@@ -87,7 +87,7 @@ import-file-has-stock = { $stock_counts ->
    *[other] Die Datei enthält den Bestand von { $stock_counts } SKUs. Nach dem Import können Sie ihn für einen Lagerort übernehmen.
  }
 import-location = Lagerort
-import-small-letters-digits = Kleinbuchstaben, Ziffern und Bindestriche, etwa eu-1
+import-small-letters-digits = Kleinbuchstaben, Ziffern und Bindestriche, etwa lager-1
 import-set-stock-of-skus = { $stock_counts ->
     [one] Bestand von { $stock_counts } SKU übernehmen
    *[other] Bestand von { $stock_counts } SKUs übernehmen

@@ -87,7 +87,7 @@ import-file-has-stock = { $stock_counts ->
    *[other] The file has the stock of { $stock_counts } SKUs. After the import, you can set it at one location.
  }
 import-location = Location
-import-small-letters-digits = Lowercase letters, digits and hyphens, such as eu-1
+import-small-letters-digits = Lowercase letters, digits and hyphens, such as store-1
 import-set-stock-of-skus = { $stock_counts ->
     [one] Set the stock of { $stock_counts } SKU
    *[other] Set the stock of { $stock_counts } SKUs
