@@ -193,6 +193,14 @@ pub(crate) async fn found(server: &Server, query: &[(&str, &str)]) -> Vec<String
 }
 
 #[tokio::test]
+async fn a_description_is_searched_as_its_reader_sees_it() {
+    let row = "mill,Mill,5,MILL,<p>Salt&nbsp;&amp; <b>p</b>epper</p>";
+    let (_database, server) = titled("en", ",Body (HTML)", &[row]).await;
+    assert_eq!(found(&server, &[("q", "pepper")]).await, ["mill"]);
+    assert!(found(&server, &[("q", "nbsp")]).await.is_empty());
+}
+
+#[tokio::test]
 async fn a_search_of_which_no_word_remains_finds_nothing() {
     let (_, server) = shop(4).await;
     for text in ["🎁", "??", "-", "%", "\u{200b}", "...", "''"] {

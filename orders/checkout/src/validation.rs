@@ -37,7 +37,9 @@ pub fn check_place(address: &Address) -> Result<(), ProblemResponse> {
     refuse_address(address.place_mistakes())
 }
 
-pub(crate) fn refuse_address(mistakes: Vec<(&'static str, Message)>) -> Result<(), ProblemResponse> {
+pub(crate) fn refuse_address(
+    mistakes: Vec<(&'static str, Message)>,
+) -> Result<(), ProblemResponse> {
     if mistakes.is_empty() {
         return Ok(());
     }

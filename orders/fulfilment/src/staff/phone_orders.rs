@@ -8,9 +8,7 @@ use orders_api::{
     Address, Billing, CheckoutRequest, Contact, Order, QuoteRequest, QuoteResponse, UnitsOf,
     WayToPay, messages, paths::admin,
 };
-use orders_checkout::{
-    Bought, CartRecord, NotBought, checked, destination, not_bought,
-};
+use orders_checkout::{Bought, CartRecord, NotBought, checked, destination, not_bought};
 use orders_http::{Answer, database_failed, no_such_order, required_key};
 use orders_pricing::Id;
 use orders_records::FieldsClaim;

@@ -93,7 +93,8 @@ impl App {
             self.settlement.try_read_refunds(request.order).await;
             shown = preview(&self.current(request.order).await?, &request.command)?;
         }
-        self.check_credit(&request, &request.command, &shown).await?;
+        self.check_credit(&request, &request.command, &shown)
+            .await?;
         Ok(private(StatusCode::OK, &shown))
     }
 }
