@@ -45,8 +45,12 @@ const MAX_LISTED: i64 = 100;
 #[derive(Debug, Default, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
 pub(crate) struct Typed {
+    // The schema of a set would forbid repeated names, which count once.
+    #[schema(value_type = Vec<String>)]
     skus: BTreeSet<String>,
+    #[schema(value_type = Vec<String>)]
     tags: BTreeSet<String>,
+    #[schema(value_type = Vec<String>)]
     categories: BTreeSet<String>,
 }
 

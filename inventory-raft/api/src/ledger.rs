@@ -92,7 +92,6 @@ pub const MAX_MOVEMENTS: usize = 1_000;
 #[serde(deny_unknown_fields)]
 pub struct MovementsRequest {
     /// For up to 1,000 SKUs: the last version that the caller knows, or 0.
-    #[schema(value_type = BTreeMap<String, u64>)]
     pub after: BTreeMap<Sku, u64>,
 }
 

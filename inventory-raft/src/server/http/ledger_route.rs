@@ -39,7 +39,9 @@ const MAX_LAST: u64 = 100_000;
 #[into_params(parameter_in = Query)]
 pub(super) struct LedgerQuery {
     /// Number of the newest movements. At most 100,000, which is the default.
+    #[param(maximum = 100_000)]
     last: Option<u64>,
+    #[param(minimum = 1, maximum = 200)]
     limit: Option<u32>,
     cursor: Option<String>,
     #[serde(default)]

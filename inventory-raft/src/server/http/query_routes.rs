@@ -55,6 +55,7 @@ pub(super) struct ReservationsQuery {
     memos: Option<bool>,
     /// For `state=confirmed`: only reservations that were confirmed at least this long ago.
     older_than_ms: Option<u64>,
+    #[param(minimum = 1, maximum = 2_000)]
     limit: Option<u32>,
     cursor: Option<String>,
 }
@@ -176,6 +177,9 @@ pub(super) async fn reservation(State(api): State<Arc<Api>>, id: ReservationPath
 #[into_params(parameter_in = Query)]
 pub(super) struct LookupQuery {
     /// Up to 50 ids, separated by commas.
+    #[param(
+        pattern = "^[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}(,[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}){0,49}$"
+    )]
     ids: String,
     #[serde(default)]
     consistency: Consistency,

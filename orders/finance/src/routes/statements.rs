@@ -85,7 +85,7 @@ where
 }
 
 /// Returns the sums of a seller's month, such as `2026-12`.
-#[utoipa::path(get, path = "/admin/v1/balances/{seller}/statements/{month}", params(("seller" = SellerId, Path), ("month" = String, Path)),
+#[utoipa::path(get, path = "/admin/v1/balances/{seller}/statements/{month}", params(("seller" = SellerId, Path), ("month" = String, Path, pattern = "^[0-9]{4}-(0[1-9]|1[0-2])$")),
     extensions(("x-permission" = json!("payouts")), ("x-seller" = json!(true))),
     responses((status = 200, body = SellerStatement), (status = 404, body = Problem)))]
 pub(super) async fn show(
@@ -116,7 +116,7 @@ pub(super) async fn show(
 
 /// Returns the bookings of a seller's month as a CSV file.
 #[utoipa::path(get, path = "/admin/v1/balances/{seller}/statements/{month}/table",
-    params(("seller" = SellerId, Path), ("month" = String, Path), TableQuery), extensions(("x-permission" = json!("payouts")), ("x-seller" = json!(true))),
+    params(("seller" = SellerId, Path), ("month" = String, Path, pattern = "^[0-9]{4}-(0[1-9]|1[0-2])$"), TableQuery), extensions(("x-permission" = json!("payouts")), ("x-seller" = json!(true))),
     responses((status = 200, body = String, content_type = "text/csv"), (status = 404, body = Problem)))]
 pub(super) async fn table(
     State(app): State<Arc<App>>,
@@ -146,7 +146,7 @@ pub(super) async fn table(
 /// Returns the invoices and credit notes that the shop has issued on behalf of a seller in a month, as
 /// a CSV file like the shop's own for the tax adviser.
 #[utoipa::path(get, path = "/admin/v1/balances/{seller}/statements/{month}/sales",
-    params(("seller" = SellerId, Path), ("month" = String, Path), TableQuery), extensions(("x-permission" = json!("payouts")), ("x-seller" = json!(true))),
+    params(("seller" = SellerId, Path), ("month" = String, Path, pattern = "^[0-9]{4}-(0[1-9]|1[0-2])$"), TableQuery), extensions(("x-permission" = json!("payouts")), ("x-seller" = json!(true))),
     responses((status = 200, body = String, content_type = "text/csv"), (status = 404, body = Problem)))]
 pub(super) async fn sales(
     State(app): State<Arc<App>>,
@@ -172,7 +172,7 @@ pub(super) async fn sales(
 /// Returns the shop's invoice for the commission of a month as a PDF. It exists some minutes after
 /// the end of the month, if the seller has a tax number.
 #[utoipa::path(get, path = "/admin/v1/balances/{seller}/statements/{month}/invoice",
-    params(("seller" = SellerId, Path), ("month" = String, Path), CurrencyQuery), extensions(("x-permission" = json!("payouts")), ("x-seller" = json!(true))),
+    params(("seller" = SellerId, Path), ("month" = String, Path, pattern = "^[0-9]{4}-(0[1-9]|1[0-2])$"), CurrencyQuery), extensions(("x-permission" = json!("payouts")), ("x-seller" = json!(true))),
     responses((status = 200, body = Vec<u8>, content_type = "application/pdf"), (status = 404, body = Problem)))]
 pub(super) async fn invoice(
     State(app): State<Arc<App>>,

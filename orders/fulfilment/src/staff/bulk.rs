@@ -197,7 +197,7 @@ pub(crate) async fn waiting_orders(State(app): State<Arc<App>>) -> Answer {
 }
 
 /// Shows the progress and the result of some work. That of a refund needs the permission `refunds`.
-#[utoipa::path(get, path = admin::ORDER_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = String, Path)),
+#[utoipa::path(get, path = admin::ORDER_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = Uuid, Path)),
     responses((status = 200, body = OrderBatchReport), (status = 404, body = Problem)))]
 pub(crate) async fn show(
     State(app): State<Arc<App>>,
@@ -220,7 +220,7 @@ pub(crate) async fn show(
 
 /// Stops work, and needs the permission of its action. `stopped` counts the orders that stay as they
 /// are. The answer is `409` if the shop has begun with all of them. Safe to repeat.
-#[utoipa::path(post, path = admin::STOP_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = String, Path)),
+#[utoipa::path(post, path = admin::STOP_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = Uuid, Path)),
     responses((status = 200, body = OrderBatch), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn stop(
     State(app): State<Arc<App>>,
@@ -242,7 +242,7 @@ pub(crate) async fn stop(
 
 /// Ends the delay of some work, and needs the permission of its action. Stopped orders stay as they
 /// are. Safe to repeat.
-#[utoipa::path(post, path = admin::START_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = String, Path)),
+#[utoipa::path(post, path = admin::START_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = Uuid, Path)),
     responses((status = 200, body = OrderBatch), (status = 404, body = Problem)))]
 pub(crate) async fn start(
     State(app): State<Arc<App>>,
@@ -258,7 +258,7 @@ pub(crate) async fn start(
 }
 
 /// Takes the caller's finished work out of the caller's list. Safe to repeat.
-#[utoipa::path(post, path = admin::SEE_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = String, Path)),
+#[utoipa::path(post, path = admin::SEE_BATCH, extensions(("x-permission" = json!("orders"))), params(("id" = Uuid, Path)),
     responses((status = 200, body = SeenBatch), (status = 400, body = Problem)))]
 pub(crate) async fn see(
     State(app): State<Arc<App>>,

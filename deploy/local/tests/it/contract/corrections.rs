@@ -68,10 +68,20 @@ const CORRECTIONS: &[(&str, &[&str], &str)] = &[
             ".locations has the narrower maxItems 256",
             ".ttl_ms has the narrower maximum 86400000",
             ".ttl_ms has the narrower minimum 1000",
+            r#"/v1/ledger/{sku} "last" has the narrower maximum 100000"#,
+            r#"/v1/ledger/{sku} "limit" has the narrower maximum 200"#,
+            r#"/v1/ledger/{sku} "limit" has the narrower minimum 1"#,
+            r#"/v1/reservations "limit" has the narrower maximum 2000"#,
+            r#"/v1/reservations "limit" has the narrower minimum 1"#,
             r#"/v1/stock "limit" has the narrower maximum 200"#,
             r#"/v1/stock "limit" has the narrower minimum 1"#,
         ],
         "the inventory refuses other values",
+    ),
+    (
+        "inventory-raft",
+        &[r#"/v1/reservation-lookup "ids" has another pattern"#],
+        "the text is a list of up to 50 UUIDs",
     ),
 ];
 
