@@ -153,7 +153,7 @@ impl Apply {
             (None, None) => founding(&region, &settings, &files, backup)?,
         };
         checks::versions(&machine)?;
-        self.choose_builds(&mut machine.state, known.is_none())?;
+        self.choose_builds(&mut machine.state, installed_build()?, known.is_none())?;
         if known.is_some() && !self.dry_run {
             // After a reboot in the middle of a join, the others may need this machine for their quorum.
             let _ = system::systemctl(&["start", TARGET]);
@@ -269,12 +269,12 @@ impl Apply {
         Machine::new(known.state.clone(), shared)
     }
 
-    fn choose_builds(&self, state: &mut State, is_new: bool) -> anyhow::Result<()> {
-        let installed = Build {
-            id: system::fingerprint(File::open(packaged::PROGRAM)?)?,
-            version: env!("CARGO_PKG_VERSION").to_owned(),
-            command_set: COMMAND_SET,
-        };
+    fn choose_builds(
+        &self,
+        state: &mut State,
+        installed: Build,
+        is_new: bool,
+    ) -> anyhow::Result<()> {
         if is_new || self.inventory {
             ensure!(
                 installed.command_set >= state.inventory.command_set
@@ -349,6 +349,14 @@ impl Apply {
         self.new_secrets
             && known.is_some_and(|known| known.shared.secrets != machine.shared.secrets)
     }
+}
+
+fn installed_build() -> anyhow::Result<Build> {
+    Ok(Build {
+        id: system::fingerprint(File::open(packaged::PROGRAM)?)?,
+        version: env!("CARGO_PKG_VERSION").to_owned(),
+        command_set: COMMAND_SET,
+    })
 }
 
 fn read_join_file(path: &Path) -> anyhow::Result<(JoinFile, Files)> {
@@ -616,6 +624,59 @@ mod tests {
         state.finished.serial = 1;
         let refused = check_restore_continues(&state).unwrap_err().to_string();
         assert!(refused.contains("overwrites nothing"), "{refused}");
+    }
+
+    #[test]
+    fn only_the_services_can_be_rolled_back() {
+        let build = |version: &str, command_set| Build {
+            id: String::new(),
+            version: version.to_owned(),
+            command_set,
+        };
+        let running = build("0.2.0", 5);
+        let mut state = State {
+            services: running.clone(),
+            inventory: running.clone(),
+            ..State::default()
+        };
+        let inventory = Apply {
+            inventory: true,
+            ..Apply::default()
+        };
+        for older in [build("0.1.0", 5), build("0.2.0", 4)] {
+            let refused = inventory.choose_builds(&mut state, older.clone(), false);
+            let refused = refused.unwrap_err().to_string();
+            assert!(refused.contains("cannot be rolled back"), "{refused}");
+
+            let chosen = Apply::default().choose_builds(&mut state, older.clone(), false);
+            assert!(chosen.is_ok());
+            assert_eq!(state.services, older);
+            assert_eq!(state.inventory, running);
+        }
+    }
+
+    #[test]
+    fn a_member_refuses_a_foreign_or_stale_join_file_and_one_that_has_forgotten_it() {
+        let mut known = machine_in("us");
+        let stale = known.shared.clone();
+        known.shared.revise("eu").unwrap();
+        known.state.published = known.shared.revision.clone();
+        known.state.node_id = known.own.node_id;
+        let join = |shared: Shared| updated(&known, JoinFile::new(shared, &Files::default()));
+        assert!(join(known.shared.clone()).is_ok());
+
+        let mut foreign = known.shared.clone();
+        foreign.cluster = "shop-2".to_owned();
+        let mut fenced = known.shared.clone();
+        fenced.fence("us", WireguardKey::default());
+        for (shared, reason) in [
+            (foreign, "belongs to another shop"),
+            (stale, "the join file is stale"),
+            (fenced, "has forgotten this machine"),
+        ] {
+            let refused = join(shared).err().unwrap().to_string();
+            assert!(refused.contains(reason), "{refused}");
+        }
     }
 
     #[test]
