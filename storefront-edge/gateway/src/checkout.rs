@@ -158,7 +158,11 @@ async fn send<'a>(
             let call =
                 shop.upstream
                     .call(context, instance, target, &headers, body, attempt.timeout);
-            call.await.map(Attempted)
+            tokio::select! {
+                biased;
+                answer = Box::pin(call) => answer.map(Attempted),
+                lost = shop.upstream.until_lost(instance.instance, &shop.orders) => Err(lost),
+            }
         }
     };
     let targets = || shop.upstream.targets(&shop.orders_for(headers));

@@ -1,6 +1,9 @@
 //! The edge follows the reports of `orders`: to the primary, and around an instance that cannot sell.
 
-use std::time::Duration;
+use std::{
+    future::pending,
+    time::{Duration, Instant},
+};
 
 use serde_json::json;
 use storefront_tls::failover::{DatabaseReport, Report, ShopProblem};
@@ -80,6 +83,30 @@ async fn a_checkout_that_waited_in_vain_for_the_leader_goes_to_another_region() 
         assert_eq!((reply.status, reply.text.as_str()), (201, "us"));
     }
     assert_eq!(eu.times("/v1/orders/checkout"), 1);
+}
+
+#[tokio::test]
+async fn checkouts_leave_a_silent_region_although_no_other_is_steady() {
+    let (edge, [eu, us]) = start(&[]).await;
+    eu.report(report("eu", 1));
+    us.report(report("us", 1));
+    let token = sessions::token("us");
+    assert_eq!(edge.check_out_as(&token, "a").await.unwrap().text, "us");
+    let _partition = us.probes.lock().await;
+    // The probe of the waiting checkout succeeds, so only the missing reports end its wait.
+    us.answer(|asked| async move {
+        if asked.path == "/v1/orders/checkout" {
+            pending::<()>().await;
+        }
+        plain(404, "")
+    });
+    let began = Instant::now();
+    for key in ["b", "c"] {
+        assert_eq!(edge.check_out_as(&token, key).await.unwrap().text, "eu");
+    }
+    let attempt_timeout = Duration::from_secs(9);
+    assert!(began.elapsed() < attempt_timeout);
+    assert_eq!(us.times("/v1/orders/checkout"), 2);
 }
 
 #[tokio::test]

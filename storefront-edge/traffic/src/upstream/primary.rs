@@ -9,14 +9,20 @@ use storefront_tls::{
     service_connector,
 };
 use storefront_types::Region;
-use tokio::task::JoinSet;
+use tokio::{task::JoinSet, time::sleep};
 
-use super::Upstream;
+use super::{UNREACHABLE_AFTER, Upstream, UpstreamError};
 use crate::region_address::RegionAddress;
 
 /// An instance of `orders` that has not responded for this time has missed a probe. Its circuit breaker
 /// opens only some seconds later.
 const SILENT_AFTER: Duration = PROBE_OFTEN.saturating_mul(2);
+
+/// After this silence, a checkout that has been sent goes to another instance too. That is later than for a
+/// new one, because the other instance may lack the cart's last changes.
+const LOST_AFTER: Duration = SILENT_AFTER.saturating_add(UNREACHABLE_AFTER);
+
+const LOST_POLL: Duration = Duration::from_millis(100);
 
 /// The pause for the `orders` of the edge's own region. They have its shoppers' carts, which wait until the
 /// edge learns of a fault.
@@ -110,18 +116,34 @@ impl Upstream {
             && others().all(|at| self.is_silent(&at.address))
     }
 
-    /// Moves the instances of `orders` that are silent or cannot reach the inventory's leader to the end,
-    /// if another one is steady. When the leader is gone for all, they notice it at different times, and that must
-    /// move no cart.
+    /// Moves the instances of `orders` that are silent to the end, if another one reports. So it does with
+    /// those that cannot reach the inventory's leader, if another one is steady. When the leader is gone for
+    /// all, they notice it at different times, and that must move no cart.
     pub fn selling_first<'a>(&self, mut addresses: Vec<&'a str>) -> Vec<&'a str> {
-        if addresses
-            .iter()
-            .any(|at| self.reports(at, |report| report.is_steady))
-        {
+        if addresses.iter().any(|at| self.reports(at, |_| true)) {
+            let has_steady = addresses
+                .iter()
+                .any(|at| self.reports(at, |report| report.is_steady));
             addresses.sort_by_cached_key(|at| {
-                self.is_silent(at) || self.reports(at, |report| report.cannot_sell.is_some())
+                self.is_silent(at)
+                    || (has_steady && self.reports(at, |report| report.cannot_sell.is_some()))
             });
         }
         addresses
+    }
+
+    /// Returns when a checkout should stop waiting for an instance, because another one reports. The
+    /// silence counts from the instance's last response, which may be long before the checkout.
+    pub async fn until_lost(&self, address: &str, orders: &[RegionAddress]) -> UpstreamError {
+        sleep(UNREACHABLE_AFTER).await;
+        while self.health(address).silent_for() < LOST_AFTER
+            || !orders.iter().any(|at| self.reports(&at.address, |_| true))
+        {
+            sleep(LOST_POLL).await;
+        }
+        UpstreamError::NoAnswer {
+            address: address.to_owned(),
+            timeout: LOST_AFTER,
+        }
     }
 }
