@@ -32,6 +32,11 @@ use super::{
 };
 use crate::{app::App, history::record_author};
 
+/// Keeps a field out of the command's id. `skip_serializing` would also hide it from the schema.
+pub(super) fn is_no_part_of_the_command<T>(_: &T) -> bool {
+    true
+}
+
 /// Units arrived at a location.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -45,7 +50,7 @@ pub(super) struct Receipt {
     reason: Option<String>,
     /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
     /// the inventory adds it, unless it differs from a known one only in its hyphens.
-    #[serde(default, skip_serializing)]
+    #[serde(default, skip_serializing_if = "is_no_part_of_the_command")]
     is_new: Option<bool>,
 }
 
@@ -62,7 +67,7 @@ pub(super) struct Transfer {
     reason: Option<String>,
     /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
     /// the inventory adds it, unless it differs from a known one only in its hyphens.
-    #[serde(default, skip_serializing)]
+    #[serde(default, skip_serializing_if = "is_no_part_of_the_command")]
     is_new: Option<bool>,
 }
 
