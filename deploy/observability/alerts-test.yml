@@ -15,6 +15,7 @@ tests:
       - {series: 'orders_checkouts_total{region="eu", outcome="placed"}', values: 0+15x300}
       - {series: 'orders_payments_failed_total{region="eu", reason="never"}', values: 1x300}
       - {series: 'orders_quote_hook_calls_total{region="eu", outcome="ok"}', values: 0+15x300}
+      - {series: 'orders_payment_authorisations_total{region="eu", outcome="declined"}', values: 0+1x300}
       - {series: 'orders_events_lag_seconds{region="eu", sink="kafka"}', values: 1x300}
       - {series: 'orders_outbox_rows{region="eu"}', values: 10x300}
       - {series: 'orders_outbox_rows_max{region="eu"}', values: 100x300}
@@ -110,6 +111,8 @@ tests:
       - {series: 'orders_checkouts_total{region="eu", outcome="accepted"}', values: 0+1x300}
       - {series: 'orders_poisoned_total{region="eu"}', values: 0x280 1x20}
       - {series: 'orders_quote_hook_calls_total{region="eu", outcome="fallback"}', values: 0x280 1x20}
+      - {series: 'orders_payment_authorisations_total{region="eu", outcome="refused"}', values: 0x280 1x20}
+      - {series: 'accounts_sms_refused_total{region="eu", reason="shop"}', values: 0x280 1x20}
       # No backup has ever succeeded.
       - {series: 'kube_cronjob_created{namespace="shop-eu", cronjob="backup"}', values: -180000x300}
       - {series: 'orders_events_lag_seconds{region="eu", sink="kafka"}', values: 600x300}
@@ -166,6 +169,7 @@ tests:
           - {labels: '{alertname="MessagesDelayed"}', value: 1}
           - {labels: '{alertname="OrderNeedsAttention"}', value: 1}
           - {labels: '{alertname="OrdersWaitForPostgres"}', value: 1}
+          - {labels: '{alertname="PaymentsRefused"}', value: 1}
           - {labels: '{alertname="PostgresWentBackInTime"}', value: 1}
           - {labels: '{alertname="QuoteHookFails"}', value: 1}
           - {labels: '{alertname="RedisDown"}', value: 1}
@@ -173,6 +177,7 @@ tests:
           - {labels: '{alertname="RegionLost"}', value: 1}
           - {labels: '{alertname="SearchIndexOutdated"}', value: 1}
           - {labels: '{alertname="ServiceDown"}', value: 1}
+          - {labels: '{alertname="SmsLimitReached"}', value: 1}
           - {labels: '{alertname="StandbyLags"}', value: 1}
           - {labels: '{alertname="StandbyLost"}', value: 1}
           - {labels: '{alertname="StockOutdated"}', value: 1}

@@ -190,7 +190,15 @@ def check(processes, planting, folder):
         server.wait()
 
 
+def untested_alerts() -> list[str]:
+    rules = "".join(path.read_text() for path in HERE.glob("rules/*.yml"))
+    fired = re.findall(r"""labels: '\{alertname="(\w+)"\}'""", (HERE / "alerts-test.yml").read_text())
+    return sorted(set(re.findall(r"- alert: (\w+)", rules)) - set(fired))
+
+
 def main():
+    if untested := untested_alerts():
+        sys.exit(f"No test lets these alerts fire: {', '.join(untested)}. Add them to alerts-test.yml")
     if not shutil.which("prometheus"):
         sys.exit("Prometheus is missing. Run: apt-get install prometheus")
     subprocess.run(["promtool", "test", "rules", HERE / "alerts-test.yml"], check=True)
