@@ -282,6 +282,46 @@ mod tests {
     }
 
     #[test]
+    fn each_alarm_is_a_problem_that_says_whether_checkouts_fail() {
+        for (alarm, expected) in [
+            (AlarmKind::NoSpace, Some(("disk-full", true))),
+            (AlarmKind::NoMemory, Some(("disk-full", true))),
+            (AlarmKind::SnapshotFailed, Some(("disk-full", false))),
+            (AlarmKind::ClockSkew, Some(("clock-skew", false))),
+            (AlarmKind::Restored, None),
+        ] {
+            let status = Status {
+                alarms: vec![Alarm {
+                    alarm,
+                    node_id: 1,
+                    detail: String::new(),
+                }],
+                ..Status::default()
+            };
+            let problems = status.problems().into_iter();
+            let found = Vec::from_iter(problems.map(|one| (one.runbook, one.stops_sales)));
+            let expected =
+                expected.map(|(page, stops)| (format!("docs/runbooks/{page}.md"), stops));
+            assert_eq!(found, Vec::from_iter(expected), "{alarm}");
+        }
+    }
+
+    #[test]
+    fn a_near_limit_warns_and_full_followers_stop_sales() {
+        for (is_full, code) in [(false, "inventory_fills_up"), (true, "inventory_full")] {
+            let status = Status {
+                is_full,
+                warning: Some("little memory".to_owned()),
+                ..Status::default()
+            };
+            let problems = status.problems();
+            assert_eq!(problems.len(), 1);
+            assert_eq!(problems[0].code, code);
+            assert_eq!(problems[0].stops_sales, is_full);
+        }
+    }
+
+    #[test]
     fn an_alarm_ends_only_when_the_value_is_well_below_the_limit() {
         assert!(!is_over(1_000, 1_000, false) && is_over(1_001, 1_000, false));
         assert!(is_over(950, 1_000, true) && !is_over(900, 1_000, true));
