@@ -186,7 +186,9 @@ def upgrade() -> None:
     US.run(f"systemd-run --unit watch --property User=root --property RemainAfterExit=yes {watch}")
     try:
         eventually(lambda: US.run("journalctl _SYSTEMD_INVOCATION_ID=$(systemctl show --value --property InvocationID watch) | grep watching"), 300)
-        EU.run(quote("machines", "apply --inventory"))
+        # `set -e` ignores a failure inside of a list with `&&`.
+        for line in quote("machines", "apply --inventory").splitlines():
+            EU.run(line)
         US.run("systemctl kill --kill-whom main watch; while test $(systemctl show --value --property MainPID watch) != 0; do sleep 1; done")
         US.run("journalctl -u watch -o cat -n 60; systemctl is-active watch")
     finally:
@@ -231,7 +233,8 @@ def change() -> None:
     page = Browser(AP).send("/")[1].decode()
     styles = re.findall(r'href="([^"]+\.css[^"]*)"', page.replace("&#x2f;", "/"))
     expect(".lab{" in page + "".join(Browser(AP).send(style)[1].decode() for style in styles), "ap lacks the theme")
-    started = "systemctl show --value --property InvocationID 'storefront*.service' | sort"
+    # Without the services that timers start.
+    started = "systemctl show --value --property InvocationID 'storefront@*' storefront-{etcd,haproxy,redis} wg-quick@storefront | sort"
     before = AP.run(started)
     expect("nothing had to restart" in AP.run("storefront apply"), "a further apply has a plan")
     expect(AP.run(started) == before, "a further apply has restarted a unit")
