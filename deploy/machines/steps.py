@@ -1,11 +1,12 @@
 """Follows the guides open-your-shop.md and machines.md. Their commands run as printed."""
 
+import contextlib
 import json
 import os
 import re
 import subprocess
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import runbooks
@@ -42,6 +43,10 @@ from users import Browser, Shop
 # checkout at a time, so a slow one counts as an outage.
 SHOPPERS = os.environ.get("RATE", "1" if Path(os.environ.get("PROGRAMS") or "debug").name == "debug" else "")
 RATE = SHOPPERS and f"--rate {SHOPPERS}"
+
+DATA = "/var/lib/storefront-machine"
+# The reserve that `apply` wants, and less than a backup or a database takes.
+SMALL_DISK_BYTES = 2_001_000_000
 
 
 def one_machine() -> None:
@@ -247,7 +252,7 @@ def ports() -> None:
         sockets = [line.split() for line in machine.run("ss --no-header --listening --numeric --tcp --udp").splitlines()]
         public = {(kind, address.rsplit(":", 1)[1]) for kind, _, _, _, address, *_ in sockets if not address.startswith(("10.213.", "127.", "[::1]"))}
         expect(public == {("tcp", "22"), ("tcp", "80"), ("tcp", "443"), ("udp", "51820")}, f"{machine.name} listens on {public}")
-        shared = json.loads(machine.file("/var/lib/storefront-machine/shared.json").read_text())
+        shared = json.loads(machine.file(f"{DATA}/shared.json").read_text())
         secrets = [*shared["secrets"]["passwords"].values(), *(region["key"]["private"] for region in shared["regions"])]
         log = run(*machine.ssh(), "journalctl --output cat; ps -ewwo args")
         expect(not any(secret in log for secret in secrets), f"the journal or a command line of {machine.name} has a secret")
@@ -257,7 +262,7 @@ def ports() -> None:
 def new_secrets() -> None:
     """All keys and passwords change, and the former ones stop working."""
     machine = primary()
-    stolen = machine.file("/var/lib/storefront-machine/shared.json").read_text()
+    stolen = machine.file(f"{DATA}/shared.json").read_text()
     machine.run(quote("machines", "--new-secrets"))
     for other in REGIONS:
         if other is not machine:
@@ -268,15 +273,35 @@ def new_secrets() -> None:
     order, session = next(iter(shop.orders.items()))
     expect(Browser(AP, session).send(f"/v1/orders/{order}")[0] in (401, 404), "an earlier session works")
     before = json.loads(stolen)
-    after = AP.file("/var/lib/storefront-machine/shared.json").read_text()
+    after = AP.file(f"{DATA}/shared.json").read_text()
     secrets = [*before["secrets"]["passwords"].values(), *before["secrets"]["files"].values(), *(region["key"]["private"] for region in before["regions"])]
     expect(not any(json.dumps(secret) in after for secret in secrets), "a secret has stayed")
     is_healthy(AP)
     AP.refuses(f"psql postgres://orders:{before['secrets']['passwords']['orders']}@10.213.0.3:5000/orders -c select", "authentication failed")
 
 
+def maintenance() -> None:
+    """The shop sells without an evacuated machine, and does not count on it meanwhile."""
+    runbooks.begin_with_primary_in_eu()
+    US.run(quote("machines", "region evacuate"))
+    US.refuses("storefront doctor", "eu is drained")
+    Shop.load().sells(US, AP)
+    runbooks.has_standby(US)
+    US.run(quote("machines", "region return eu --with-primary"))
+    is_healthy(US)
+
+
+@contextlib.contextmanager
+def small_disk(empty: Machine) -> Iterator[None]:
+    empty.run(f"mkdir {DATA}; mount -t tmpfs -o size={SMALL_DISK_BYTES} tmpfs {DATA}")
+    try:
+        yield
+    finally:
+        empty.run(f"umount {DATA}; rmdir {DATA}")
+
+
 def all_lost() -> None:
-    """An encrypted backup opens on three empty machines."""
+    """An encrypted backup opens on three machines, once they have room and run no earlier shop."""
     WORLD.run("rm -f age.key; age-keygen -o age.key")
     edit(US, BACKUP_AGE_KEY=WORLD.run("age-keygen -y age.key").strip())
     US.run("storefront apply")
@@ -289,8 +314,24 @@ def all_lost() -> None:
     edit(EU, MACHINES=machines())
     EU.run("scp world:age.key .")
     EU.refuses("storefront restore BACKUP", "--age-identity")
+    EU.refuses("storefront restore /etc", "is no backup")
+    with small_disk(EU):
+        EU.refuses("storefront restore BACKUP --dry-run", "Enlarge the disk")
+    # It needs no key, because it decrypts nothing.
+    EU.run(f"storefront restore BACKUP --dry-run; test ! -e {DATA}")
     interrupt(EU, quote("machines", "storefront restore").splitlines()[0], "the database catalog")
+    with small_disk(US):
+        EU.refuses(join("us"), "for a copy of PostgreSQL")
+    target = "/etc/systemd/system/storefront.target"
+    AP.run(f"""
+        printf '[Unit]\\nDescription=An earlier shop\\n' >{target}
+        mkdir {target}.wants; ln -s ../storefront-postgres.service {target}.wants
+        systemctl daemon-reload; systemctl start storefront.target
+    """)
+    EU.refuses(join("ap"), "the units of an earlier shop")
+    AP.run("systemctl stop storefront.target")
     EU.run(quote("machines", "storefront restore").split("\n", 1)[1])
+    AP.run(f"test ! -L {target}.wants/storefront-postgres.service")
     shop = Shop.load()
     shop.is_whole(*REGIONS, has_sessions=False)
     shop.sells(*REGIONS)
@@ -325,7 +366,7 @@ def create() -> None:
 
     US.run("nft 'add table ip wall; add chain ip wall input { type filter hook input priority 0; }; add rule ip wall input udp dport 51820 drop'")
     EU.refuses(join("us"), "Open UDP port 51820")
-    US.run("nft delete table ip wall; test ! -e /var/lib/storefront-machine; ! ip link show storefront")
+    US.run(f"nft delete table ip wall; test ! -e {DATA}; ! ip link show storefront")
     interrupt(US, "ssh eu storefront join-file | storefront apply --region us --join -", "Starting storefront-etcd", "Joining the inventory")
     expect(SURVIVES in EU.run(join("ap")), "the last join does not say that the shop is redundant")
 
@@ -338,6 +379,6 @@ def create() -> None:
 
 # Each continues the shop of the one before, except `one_machine` and `create`.
 STEPS: list[Callable[[], None]] = [
-    *(one_machine, one_machine_restore, grow, drills, replace, power_cut, upgrade, change, ports, new_secrets, all_lost),
+    *(one_machine, one_machine_restore, grow, drills, replace, power_cut, upgrade, change, ports, new_secrets, maintenance, all_lost),
     *(create, runbooks.region_loss, runbooks.no_problem_stays, runbooks.postgres_rewind, runbooks.quorum_loss),
 ]
