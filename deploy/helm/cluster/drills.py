@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import time
 from collections.abc import Iterator
 
@@ -10,6 +11,7 @@ from shoppers import Shop
 
 # The Job runs in eu, and may break all regions.
 VALUES = "--set drills.allowFaults=true,drills.namespace=shop-eu,drills.enabled=$(test $1 = eu && echo true || echo false)"
+RATE = ["--rate", os.environ["RATE"]] if os.environ.get("RATE") else []
 
 
 def start(*arguments: str) -> str:
@@ -51,14 +53,14 @@ def pod_deletion(_shop: Shop) -> None:
 
 
 def region_loss(_shop: Shop) -> None:
-    passes(start("run", "region-loss"))
+    passes(start("run", "region-loss", *RATE))
     # It refuses until eu has caught up.
     eventually(lambda: shell("kubectl exec -n shop-us deployment/toolbox -- region return eu --with-primary"))
 
 
 def region_partition(_shop: Shop) -> None:
-    passes(start("run", "region-partition"))
+    passes(start("run", "region-partition", *RATE))
 
 
 def leader_pause(_shop: Shop) -> None:
-    passes(start("run", "leader-pause"))
+    passes(start("run", "leader-pause", *RATE))
