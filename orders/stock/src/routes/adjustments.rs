@@ -32,8 +32,8 @@ use super::{
 };
 use crate::{app::App, history::record_author};
 
-/// Keeps a field out of the command's id. `skip_serializing` would also hide it from the schema.
-pub(super) fn is_no_part_of_the_command<T>(_: &T) -> bool {
+/// Keeps a field out of the log of changes. `skip_serializing` would also hide it from the schema.
+pub(super) fn is_not_logged<T>(_: &T) -> bool {
     true
 }
 
@@ -50,7 +50,7 @@ pub(super) struct Receipt {
     reason: Option<String>,
     /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
     /// the inventory adds it, unless it differs from a known one only in its hyphens.
-    #[serde(default, skip_serializing_if = "is_no_part_of_the_command")]
+    #[serde(default, skip_serializing_if = "is_not_logged")]
     is_new: Option<bool>,
 }
 
@@ -67,7 +67,7 @@ pub(super) struct Transfer {
     reason: Option<String>,
     /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
     /// the inventory adds it, unless it differs from a known one only in its hyphens.
-    #[serde(default, skip_serializing_if = "is_no_part_of_the_command")]
+    #[serde(default, skip_serializing_if = "is_not_logged")]
     is_new: Option<bool>,
 }
 

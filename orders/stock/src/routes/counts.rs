@@ -17,8 +17,8 @@ use utoipa::ToSchema;
 use uuid::Uuid;
 
 use super::adjustments::{
-    check_reason, check_scope, command_id, is_new_sku, is_no_part_of_the_command, prepare, record,
-    refusal, stock_now,
+    check_reason, check_scope, command_id, is_new_sku, is_not_logged, prepare, record, refusal,
+    stock_now,
 };
 use super::views::{ChangedStock, StockWarnings};
 use crate::{
@@ -58,7 +58,7 @@ pub(super) struct Count {
     reason: Option<String>,
     /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
     /// the inventory adds it, unless it differs from a known one only in its hyphens.
-    #[serde(default, skip_serializing_if = "is_no_part_of_the_command")]
+    #[serde(default, skip_serializing_if = "is_not_logged")]
     is_new: Option<bool>,
 }
 
@@ -83,7 +83,7 @@ pub(super) struct Counts {
     reason: Option<String>,
     /// Whether the location may be new. `false` refuses an unknown one with a question. By default,
     /// the inventory adds it, unless it differs from a known one only in its hyphens.
-    #[serde(default, skip_serializing_if = "is_no_part_of_the_command")]
+    #[serde(default, skip_serializing_if = "is_not_logged")]
     is_new: Option<bool>,
 }
 
