@@ -212,7 +212,9 @@ impl Asked {
             .map(|line| (line.sku.clone(), line.quantity))
             .collect();
         units.sort();
-        order.delivery_address == self.request.delivery_address
+        let sent = &self.request.delivery_address;
+        let derived = sent.clone().with_derived_region();
+        (order.delivery_address == *sent || order.delivery_address == derived)
             && order.billing == self.request.billing
             && (is_repeat || self.seen.as_ref().is_none_or(|seen| *seen == units))
     }
