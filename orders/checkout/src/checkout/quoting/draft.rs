@@ -110,8 +110,11 @@ fn delivers_to(fields: &DraftFields, address: &Destination) -> bool {
         region::compared(country, &written)
     };
     let postal_code = address.postal_code.as_deref().unwrap_or_default();
+    // The checkout page asks for a state that the earlier order may lack.
+    let adds_region = agreed.region.is_none() && agreed.is_known_by(postal_code);
     country == agreed.country
         && (!region::is_needed(country)
+            || adds_region
             || code(address.region.as_deref()) == code(agreed.region.as_deref()))
         && (fields.follows.is_none()
             || agreed.postal_code.is_empty()
@@ -239,11 +242,15 @@ mod tests {
     fn terms_stay_in_their_state_and_an_added_item_in_its_postcode() {
         let alone = fields(&json!({}));
         let added = fields(&json!({"follows": uuid::Uuid::max()}));
+        let mut without_state = added.clone();
+        without_state.delivery_address.region = None;
         for (draft, region, postal_code, expected) in [
             (&alone, "Texas", "75201", true),
             (&alone, "AK", "99501", false),
             (&added, "tx", "78701", true),
             (&added, "TX", "75201", false),
+            (&without_state, "TX", "78701", true),
+            (&without_state, "AK", "99501", false),
         ] {
             let address = json!({"country": "US", "region": region, "postal_code": postal_code});
             let address = from_value(address).unwrap();
