@@ -78,6 +78,8 @@ async fn shoppers_and_staff_meet_the_same_rules_for_postcode_and_state() {
     let repaired = correct(json!({"region": "Texas"})).await.expect(200).json();
     assert_eq!(repaired["order"]["delivery_address"]["region"], "TX");
     assert_eq!(repaired["order"]["total"], order["total"]);
+    let kept = correct(json!({"region": null})).await.expect(200).json();
+    assert_eq!(kept["order"]["delivery_address"]["region"], "TX");
 
     // A client of an earlier release sends no state.
     let bob = new_guest(&orders);

@@ -249,7 +249,8 @@ pub(crate) async fn change(
             let request = request(after.delivery_address, after.contact)?;
             app.check_move(&context, &found, &request.delivery_address)
                 .await?;
-            (request.contact, request.delivery_address)
+            let address = request.delivery_address.with_derived_region();
+            (request.contact, address)
         };
         if contact != found.contact || address != found.address {
             commands.push(OrderCommand::Correct { contact, address });
