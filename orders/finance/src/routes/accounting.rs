@@ -43,7 +43,6 @@ pub(super) struct MonthQuery {
     month: String,
     /// The language of the spreadsheet, such as `de`. It decides about the separator and the decimal
     /// sign.
-    #[param(max_length = 35)]
     language: Option<String>,
 }
 

@@ -42,7 +42,6 @@ pub(super) struct SellerStatement {
 #[into_params(parameter_in = Query)]
 pub(super) struct TableQuery {
     /// The language of the spreadsheet, such as `de`.
-    #[param(max_length = 35)]
     language: Option<String>,
 }
 
@@ -60,7 +59,6 @@ pub(super) struct YearQuery {
     #[param(minimum = 2000, maximum = 2999)]
     year: i32,
     /// The language of the spreadsheet, such as `de`.
-    #[param(max_length = 35)]
     language: Option<String>,
 }
 
