@@ -126,6 +126,18 @@ services:
     <<: *shop
     # Upgrades replace the inventory first: docs/operate/upgrades.md.
     image: ${INVENTORY_IMAGE:-${SHOP_IMAGE:-storefront}}
+    # See check-stores.
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        if test "$$1" = inventory-raft && test -e /stores/created && test ! -e /data/identity.json; then
+          echo "The volume inventory has lost the shop's data. Put it back, or see docs/operate/data.md" >&2
+          exit 1
+        fi
+        test ! -e /secrets/environment || . /secrets/environment
+        exec "$$@"
+      - sh
     command: [inventory-raft]
     environment:
       <<: [*addresses, *common]
@@ -134,21 +146,32 @@ services:
       NODE_ID: 1
       PEERS: 1=eu@inventory:7000@inventory:7001
       BOOTSTRAP: "true"
-    volumes: ["inventory-1-secrets:/secrets:ro", "inventory:/data"]
+    volumes: ["inventory-1-secrets:/secrets:ro", "inventory:/data", "stores:/stores:ro"]
 
   postgres:
     # Another release of Debian can sort texts in another order, which breaks indexes. So the tag names one.
     image: ${POSTGRES_IMAGE:-docker.io/library/postgres:15-trixie}
+    # See check-stores.
+    entrypoint:
+      - sh
+      - -ec
+      - |
+        if test -z "$$NEW_POSTGRES" && test -e /stores/created && test ! -e "$$PGDATA/PG_VERSION"; then
+          echo "The volume postgres has lost the shop's data. Put it back, or see docs/operate/data.md" >&2
+          exit 1
+        fi
+        exec docker-entrypoint.sh "$$@"
+      - sh
     command: [postgres, -c, max_connections=300]
     # From version 18 on, the image has another default for PGDATA, and refuses this volume.
-    environment: {POSTGRES_PASSWORD_FILE: /docker-entrypoint-initdb.d/password, PGDATA: /var/lib/postgresql/data}
+    environment: {POSTGRES_PASSWORD_FILE: /docker-entrypoint-initdb.d/password, PGDATA: /var/lib/postgresql/data, NEW_POSTGRES: "${NEW_POSTGRES:-}"}
     restart: unless-stopped
     logging: *logging
     # PostgreSQL waits for its clients after SIGTERM, but not after SIGINT.
     stop_signal: SIGINT
     stop_grace_period: 35s
     depends_on: *preparations
-    volumes: ["postgres-secrets:/docker-entrypoint-initdb.d:ro", "postgres:/var/lib/postgresql/data"]
+    volumes: ["postgres-secrets:/docker-entrypoint-initdb.d:ro", "postgres:/var/lib/postgresql/data", "stores:/stores:ro"]
 
   redis: &redis
     image: ${REDIS_IMAGE:-docker.io/library/redis:7}
@@ -192,10 +215,10 @@ services:
     healthcheck: {disable: true}
     volumes: *secrets-volumes
 
-  # PostgreSQL and the inventory fill an empty volume with an empty store. So no service starts if a volume has lost its data.
+  # PostgreSQL and the inventory fill an empty volume with an empty store. So `up` fails if a volume has lost its data.
+  # Both stores also check this themselves, because a restart, `--no-deps` and Podman start a container without waiting for this one.
   check-stores:
     <<: *stores
-    stop_signal: SIGKILL
     command:
       - sh
       - -ec
@@ -204,8 +227,6 @@ services:
         need() {
           test ! -e "$$2" || return 0
           echo "The volume $$1 has lost the shop's data. Put it back, or see docs/operate/data.md" >&2
-          # podman-compose ignores the exit code, and starts the others as soon as this container ends.
-          test ! -e /run/.containerenv || sleep 365d
           exit 1
         }
         need postgres /postgres/PG_VERSION

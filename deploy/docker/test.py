@@ -6,7 +6,7 @@ Run it as root on a test machine with podman, podman-compose and nftables. It ne
 
     PROGRAMS=FOLDER deploy/docker/test.py [FAULT...]
     PROGRAMS=FOLDER deploy/docker/test.py drills [DRILL...]     runs drills of `chaos` through the site file instead
-    PROGRAMS=FOLDER deploy/docker/test.py stores                only checks that the shop does not start with an emptied volume
+    PROGRAMS=FOLDER deploy/docker/test.py stores                only checks that a store refuses an emptied volume
 
 PROGRAMS is a folder with the built programs of the shop. Without it, a container builds them, which needs an image with Rust.
 """
@@ -318,14 +318,12 @@ def refuses_empty(volume: str) -> None:
             os.rename(folder / name, pathlib.Path(kept, name))
         up = subprocess.Popen([*COMPOSE, "up", "--detach"], env={**os.environ, **SETTINGS}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         try:
-            logs = ["podman", "logs", f"{PROJECT}_check-stores_1"]
-            while f"The volume {volume} has lost" not in subprocess.run(logs, capture_output=True, text=True, timeout=60).stderr:
-                assert up.poll() is None, f"`up` has ended, and check-stores has not named the volume {volume}"
-                time.sleep(1)
+            for service in ["check-stores", volume]:
+                logs = ["podman", "logs", f"{PROJECT}_{service}_1"]
+                while f"The volume {volume} has lost" not in subprocess.run(logs, capture_output=True, text=True, timeout=60).stderr:
+                    assert not os.listdir(folder), f"the volume {volume} has a new store"
+                    time.sleep(1)
             time.sleep(FAULT_S)
-            running = run("podman", "ps", "--format", "{{.Names}}", "--filter", f"name={PROJECT}_").split()
-            services = {name.split("_")[1] for name in running if "redis" not in name} - {"secrets", "check-stores", "record-stores"}
-            assert not services, f"{services} run with the empty volume {volume}"
             assert not os.listdir(folder), f"the volume {volume} has a new store"
         finally:
             up.kill()
@@ -333,7 +331,7 @@ def refuses_empty(volume: str) -> None:
         compose("down")
         for name in names:
             os.rename(pathlib.Path(kept, name), folder / name)
-    print(f"The shop does not start with the empty volume {volume}", flush=True)
+    print(f"The store refuses the empty volume {volume}", flush=True)
 
 
 def stores() -> None:

@@ -3,7 +3,7 @@ FROM debian:12-slim
 RUN apt-get update && apt-get install -y --no-install-recommends postgresql-15 && rm -rf /var/lib/apt/lists/*
 ENV PGDATA=/var/lib/postgresql/data PATH=/usr/lib/postgresql/15/bin:$PATH
 RUN install -d -o postgres -m 700 $PGDATA
-COPY postgres-start /usr/local/bin/
+COPY postgres-start /usr/local/bin/docker-entrypoint.sh
 STOPSIGNAL SIGINT
-ENTRYPOINT ["postgres-start"]
+ENTRYPOINT ["docker-entrypoint.sh"]
 CMD ["postgres"]
