@@ -195,13 +195,20 @@ impl Job {
             if matches!(progress, Ok(Progress::More)) {
                 note_work();
             }
-            match self.note(progress) {
+            let progress = self.note(progress);
+            // A pass that skipped a failed item has failed too.
+            let is_failing = self.state().failing_since.is_some();
+            let pause = if is_failing {
+                pause.min(RETRY_AFTER)
+            } else {
+                pause
+            };
+            match progress {
                 Some(Progress::More) if self.is_paused.as_ref().is_some_and(|is| *is.borrow()) => {
                     self.pause(pause).await
                 }
                 Some(Progress::More) => {}
-                Some(Progress::Done) => self.pause(pause).await,
-                None => self.pause(pause.min(RETRY_AFTER)).await,
+                Some(Progress::Done) | None => self.pause(pause).await,
             }
         }
     }
@@ -383,6 +390,25 @@ mod tests {
         assert!(job.problem(later).is_some());
         let _ = tokio::time::timeout(PROBLEM_AFTER, job.pause(Duration::ZERO)).await;
         assert!(job.problem(later).is_none());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_pass_that_skipped_a_failure_is_repeated_soon() {
+        let job = Job::new("hourly", "late");
+        let mut passes = 0;
+        let pass = || {
+            passes += 1;
+            let item = if passes == 1 { Err("no") } else { Ok(()) };
+            async move {
+                skip_failed("a row", item);
+                Ok::<_, String>(())
+            }
+        };
+        let hourly = job.scope(job.every(Duration::from_secs(3600), pass));
+        let _ = tokio::time::timeout(4 * RETRY_AFTER, hourly).await;
+        assert_eq!(passes, 2);
+        let status = job.status(OffsetDateTime::now_utc());
+        assert_eq!(status.state, JobState::Running);
     }
 
     #[tokio::test]
