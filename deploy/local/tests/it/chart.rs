@@ -90,7 +90,7 @@ fn compose_names_the_system_and_the_folder_of_postgresql() {
     let tag = image.split('}').next().unwrap();
     assert!(tag.contains('-'), "{tag} names no release of Debian");
     let (_, rest) = compose.split_once("PGDATA: ").unwrap();
-    let folder = rest.split('}').next().unwrap();
+    let folder = rest.split([',', '}']).next().unwrap();
     assert!(
         compose.contains(&format!(":{folder}")),
         "{folder} is no volume"

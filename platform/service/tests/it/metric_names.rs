@@ -58,7 +58,7 @@ fn dashboards_alerts_and_guides_name_what_exists() {
             "no service has the metric {name}"
         );
     }
-    let alerts = grep("- alert:", &GUIDES);
+    let alerts = grep("- alert:", &["deploy/observability/rules"]);
     let runbooks = grep("docs/runbooks/.*", &["deploy/observability/rules"]);
     assert_eq!(alerts.len(), runbooks.len(), "each alert has a runbook");
     for runbook in runbooks {
