@@ -11,11 +11,11 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection};
 use storefront_service::Listeners;
-use storefront_token::{Claims, Permission, testing::TestKeys};
+use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::{CallContext, CommandId, Quantity, ShopperId, Sku};
 use test_support::{
     Client, ServiceProcess, Shopper, Staff, TestRedis, database_from_template, eventually,
-    free_address, saw, single_node, until,
+    free_address, saw, service_command, single_node, until,
 };
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
@@ -30,6 +30,16 @@ static KEYS: LazyLock<TestKeys> = LazyLock::new(TestKeys::new);
 
 pub(crate) fn as_owner(orders: &ServiceProcess) -> Staff {
     Staff::new(orders.http, &*TOKEN)
+}
+
+/// For a test that can outlast the ten minutes of a staff token.
+pub(crate) fn as_owner_for_a_day(orders: &ServiceProcess) -> Staff {
+    let permissions = Permission::ALL.iter().copied().collect();
+    let home = "eu".parse().unwrap();
+    let now = OffsetDateTime::now_utc();
+    let mut claims = Claims::of_staff(Kind::Staff, Uuid::new_v4(), permissions, &home, now);
+    claims.exp += 24 * 60 * 60;
+    Staff::new(orders.http, KEYS.staff.sign(&claims))
 }
 
 pub(crate) fn as_staff(orders: &ServiceProcess, permissions: &[Permission]) -> Staff {
@@ -241,7 +251,7 @@ impl Running {
         fault: Option<&str>,
         more: &[&str],
     ) -> ServiceProcess {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+        let mut command = service_command(env!("CARGO_BIN_EXE_orders"));
         command
             .args(["serve", "--region", region, "--redis-url", redis_url])
             .args(["--inventory", &self.inventory_address])

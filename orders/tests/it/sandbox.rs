@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, path::Path, process::Command};
 
 use reqwest::Url;
 use serde_json::Value;
-use test_support::{Client, ServiceProcess};
+use test_support::{Client, ServiceProcess, service_command};
 
 use super::{paying::SECRET, running::metrics_of};
 
@@ -26,7 +26,7 @@ pub(crate) struct Sandbox {
 }
 
 fn command(folder: &Path, book: &str, webhooks: &[String], more: &[&str]) -> Command {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+    let mut command = service_command(env!("CARGO_BIN_EXE_orders"));
     command
         .args(["payment-sandbox", "--file"])
         .arg(folder.join(book))

@@ -14,7 +14,7 @@ use deploy::{Programs, Spec, Supervisor, TopologyDir};
 use deploy_api::{Control, ProcessKind, Topology};
 use serde_json::Value;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
-use test_support::{Client, Staff, eventually, saw, settle, until};
+use test_support::{Client, Staff, eventually, other_programs, saw, settle, until};
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
     task::spawn_blocking,
@@ -139,10 +139,17 @@ impl Running {
         let file = dir.topology_file();
         let directory = file.parent().unwrap().to_owned();
         let at = dir.clone();
-        let supervisor =
-            spawn_blocking(move || Supervisor::start(at, &spec, Programs::built(false)).unwrap())
-                .await
-                .unwrap();
+        let programs = match other_programs() {
+            Some(folder) => {
+                let mut names = spec.programs();
+                names.push("chaos");
+                Programs::linked_to(&folder, &names).unwrap()
+            }
+            None => Programs::built(false),
+        };
+        let supervisor = spawn_blocking(move || Supervisor::start(at, &spec, programs).unwrap())
+            .await
+            .unwrap();
         let own = Some(Own {
             supervisor,
             directory,

@@ -1,20 +1,24 @@
 //! Random order lives with two sellers, two colleagues, discounts, fees, gift cards, store credit,
 //! refunds in the provider's dashboard, and a provider that sometimes fails. Each shopper pays for exactly what she
 //! keeps, less what staff chose to refund and plus what they retained. Each seller gets exactly its
-//! share, and each refund equals its credit notes. `TEST_SEED` chooses other lives, and `MONEY_ORDERS`
-//! more.
+//! share, and each refund equals its credit notes. Seeds share the shop and its sellers, and each has
+//! `MONEY_ORDERS` orders of its own.
 
-use std::env;
+use std::{env, time::Duration};
 
 use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde_json::{Value, json};
-use test_support::{eventually, seed, until};
+use sqlx::AssertSqlSafe;
+use test_support::{eventually, eventually_within, run_seeds, seeds, until};
 
 use super::{
     books::{Books, CUP, OIL, OWNER, VASE, euros},
     model::{FEE, Order, Place, SHIPPING, Unit},
 };
-use crate::requests::{act, ask_quote, enter_code};
+use crate::{
+    requests::{act, ask_quote, enter_code},
+    running::{as_owner_for_a_day, as_seller},
+};
 
 /// 40.00 from the shop, and free with a vase.
 const BOWL: &str = "BOWL";
@@ -40,9 +44,18 @@ const WRONG_CREDIT_NOTES: &str = "order_transition refund, lateral (
             select order_id, kind, version, (content ->> 'total')::bigint as total from document
             union all select order_id, kind, version, (content ->> 'total')::bigint from seller_document) note
         where note.order_id = refund.order_id and note.kind = 'credit_note' and note.version = refund.version) notes
-    where notes.total <> coalesce((change ->> 'refund')::bigint, 0) or is_empty";
+    where (notes.total <> coalesce((change ->> 'refund')::bigint, 0) or is_empty)";
 
 const STEPS: usize = 10;
+
+/// Of one SKU in an order.
+const MAX_UNITS: u32 = 3;
+
+/// Unpaid orders may hold only a share of the stock.
+const SPARE_UNITS: u32 = 10_000;
+
+/// The job may be behind by all documents of a seed.
+const DOCUMENTS_DEADLINE_PER_SEED: Duration = Duration::from_secs(60);
 
 struct Life {
     id: String,
@@ -56,13 +69,14 @@ struct Life {
     at_provider: i64,
 }
 
-async fn open() -> Books {
+async fn open(units: u32) -> Books {
     let mut books = Books::open().await;
+    books.owner = as_owner_for_a_day(&books.orders);
     books.shop.provider.tell(&books.orders).await;
     let bowl = json!({"state": "published", "title": "bowl", "handle": "bowl", "variants": {BOWL: {"price": euros(4_000)}}});
     books.catalog(OWNER).command("products", bowl).await;
     for sku in [BOWL, VASE, OIL, CUP] {
-        books.shop.running.receive(sku, "eu-1", 10_000).await;
+        books.shop.running.receive(sku, "eu-1", units).await;
     }
     let classes = ["product", "order"];
     let gift = json!({"kind": "buy_x_get_y", "buy": {"quantity": 1, "items": {"skus": [VASE]}},
@@ -83,7 +97,7 @@ async fn open() -> Books {
 }
 
 async fn buy(books: &Books, random: &mut StdRng) -> Life {
-    let vases = random.random_range(1..=3);
+    let vases = random.random_range(1..=MAX_UNITS);
     let has_gift = random.random_bool(0.5);
     let has_code = random.random_bool(0.5);
     // A free bowl takes 40 % off the vase and off itself.
@@ -96,7 +110,7 @@ async fn buy(books: &Books, random: &mut StdRng) -> Life {
             4_000 * percent / 10_000,
         ),
         (VASE, "", vases, 6_000 * percent / 10_000),
-        (OIL, "oilmill", random.random_range(0..=3), 4_500),
+        (OIL, "oilmill", random.random_range(0..=MAX_UNITS), 4_500),
         (CUP, "potter", random.random_range(0..=2), 1_000),
     ];
     let mut model = Order::default();
@@ -338,25 +352,25 @@ async fn clear_balance(books: &Books, life: &mut Life) -> Value {
     order
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
-    let random = &mut StdRng::seed_from_u64(seed());
-    let orders: u32 = env::var("MONEY_ORDERS").map_or(12, |count| count.parse().unwrap());
-    let books = open().await;
+/// Checks what the shoppers of a seed have paid and still get.
+async fn run_lives(books: &Books, seed: u64, orders: u32) -> (u64, Vec<Life>) {
+    let random = &mut StdRng::seed_from_u64(seed);
     let mut lives = Vec::new();
     for _ in 0..orders {
-        let mut life = buy(&books, random).await;
+        let mut life = buy(books, random).await;
+        // The checks of the whole shop name only orders.
+        eprintln!("TEST_SEED={seed} has the order {}", life.id);
         if life.card.is_some_and(|card| card != BREAKING_CARD) && random.random_bool(0.6) {
-            let (payment, _) = at_provider(&books, &life.id).await.unwrap();
+            let (payment, _) = at_provider(books, &life.id).await.unwrap();
             books.shop.provider.refund(&payment, AT_PROVIDER).await;
             life.at_provider = AT_PROVIDER;
         }
-        live(&books, &mut life, random).await;
+        live(books, &mut life, random).await;
         lives.push(life);
     }
     for life in &mut lives {
-        let order = clear_balance(&books, life).await;
-        let by_card = by_card(&books, life).await.unwrap();
+        let order = clear_balance(books, life).await;
+        let by_card = by_card(books, life).await.unwrap();
         let mut by_gift_card = 0;
         if let Some(card) = &life.gift_card {
             let left = books
@@ -391,6 +405,35 @@ async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
             assert_eq!(to_ship, on_shelf as u64, "{line} {order}");
         }
     }
+    (seed, lives)
+}
+
+/// A condition for the rows of these orders.
+fn of_lives(lives: &[Life]) -> String {
+    let ids = Vec::from_iter(lives.iter().map(|life| life.id.as_str()));
+    format!("order_id = any('{{{}}}'::uuid[])", ids.join(","))
+}
+
+/// What the ledger owes a seller for these orders.
+async fn booked(books: &Books, seller: &str, lives: &[Life]) -> i64 {
+    let sum = format!(
+        "select coalesce(sum(open + due), 0)::bigint from booking where seller = '{seller}' and {}",
+        of_lives(lives)
+    );
+    let mut sql = books.shop.running.sql().await;
+    let sum = sqlx::query_scalar(AssertSqlSafe(sum));
+    sum.fetch_one(&mut sql).await.unwrap()
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
+    let orders: u32 = env::var("MONEY_ORDERS").map_or(12, |count| count.parse().unwrap());
+    let seed_count = u32::try_from(seeds().count()).unwrap();
+    let mut books = open(SPARE_UNITS + seed_count * orders * MAX_UNITS).await;
+    let runs = run_seeds(seeds(), |seed| run_lives(&books, seed, orders)).await;
+    // Their first tokens may have expired.
+    books.oilmill = as_seller(&books.orders, "oilmill");
+    books.potter = as_seller(&books.orders, "potter");
     until("no debt", async || {
         books.owner.read("awaited-payments").await["items"] == json!([])
     })
@@ -401,14 +444,25 @@ async fn shoppers_pay_for_what_they_keep_and_sellers_get_their_shares() {
             let commission = ((kept * percent + 50) / 100 + fee).min(kept * 100 / 119);
             kept - commission - (commission * 19 + 50) / 100
         };
+        let mut all = 0;
+        for (seed, lives) in &runs {
+            let shares: i64 = lives.iter().map(share).sum();
+            let found = booked(&books, seller, lives).await;
+            assert_eq!(found, shares, "TEST_SEED={seed}: {seller}");
+            all += shares;
+        }
         let [open, due, ..] = books.balance(seller).await;
-        assert_eq!(open + due, lives.iter().map(share).sum::<i64>(), "{seller}");
+        assert_eq!(open + due, all, "{seller}");
     }
     assert_eq!(books.differences(&[]).await, json!([]));
     let running = &books.shop.running;
-    until("the documents", async || {
-        running.count("document_due").await == 0
+    let deadline = DOCUMENTS_DEADLINE_PER_SEED * seed_count;
+    eventually_within(deadline, "the documents", async || {
+        (running.count("document_due").await == 0).then_some(())
     })
     .await;
-    assert_eq!(running.count(WRONG_CREDIT_NOTES).await, 0);
+    for (seed, lives) in &runs {
+        let wrong = format!("{WRONG_CREDIT_NOTES} and refund.{}", of_lives(lives));
+        assert_eq!(running.count(&wrong).await, 0, "TEST_SEED={seed}");
+    }
 }

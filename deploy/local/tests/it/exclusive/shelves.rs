@@ -1,5 +1,5 @@
 //! The shop never offers more than the shelves can deliver, and loses no unit. A model keeps the
-//! physical shelves while shoppers and staff do random things.
+//! physical shelves while shoppers and staff do random things. Seeds share the shop, and each has a SKU.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,9 +8,11 @@ use guarantees::shelf::{self, Shelf};
 use inventory_api::{Consistency, InventoryClient, ReserveRequest};
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
+use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_types::{CallContext, ReservationId};
-use test_support::{Client, eventually, field, seed, until};
+use test_support::{Client, Staff, eventually, field, run_seeds, seeds, until};
+use tokio::sync::Mutex;
 use uuid::Uuid;
 
 use crate::{
@@ -28,6 +30,13 @@ const ACTIONS: usize = 15;
 
 const IMPORT_PAGE: &str = "/products/import";
 
+/// A shop has one uploaded file at a time.
+static IMPORT: Mutex<()> = Mutex::const_new(());
+
+/// Outlasts a story. A hold that a failure leaves behind disturbs other tests for as long.
+const HOLD_MS_PER_SEED: usize = 120_000;
+const MAX_HOLD_MS: usize = 3_600_000;
+
 /// Units by location.
 type Units = BTreeMap<String, u64>;
 
@@ -42,6 +51,12 @@ struct Model<'a> {
     running: &'a Running,
     api: Api,
     dashboard: Dashboard,
+    /// At `orders`. The model keeps its clients, because a new one costs more than most requests.
+    staff: Staff,
+    manager: Client,
+    catalogs: Vec<Client>,
+    /// The admin ports of the catalogs.
+    catalog_jobs: Vec<Client>,
     inventory: InventoryClient,
     sku: String,
     shelves: Units,
@@ -63,20 +78,53 @@ fn located(units: &Value) -> Vec<(String, u64)> {
     units.as_array().unwrap().iter().map(part).collect()
 }
 
+async fn sell_vases(running: &Running, skus: impl IntoIterator<Item = String>) {
+    let mut file = "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price\n".to_owned();
+    for sku in skus {
+        let handle = sku.to_lowercase();
+        file.push_str(&format!("{handle},Vase,{sku},0,10\n"));
+    }
+    running.sell(&file).await;
+}
+
+/// For slow actions, and holds, which block some. After [`MIN_STEPS`] they happen only if the story
+/// lacks them, so that it ends soon.
+fn is_wanted(action: &str, chance: f64, story: &[&str], random: &mut ChaCha8Rng) -> bool {
+    match story.len() < MIN_STEPS {
+        true => random.random_bool(chance),
+        false => !story.contains(&action),
+    }
+}
+
 impl<'a> Model<'a> {
-    /// Starts with five units at each location.
     async fn new(running: &'a Running) -> Self {
         let sku = format!("VASE-{}", new_tag());
-        let handle = sku.to_lowercase();
-        let file = format!(
-            "Handle,Title,Variant SKU,Variant Inventory Qty,Variant Price\n{handle},Vase,{sku},0,10\n"
-        );
-        running.sell(&file).await;
+        sell_vases(running, [sku.clone()]).await;
+        Self::of(running, sku).await
+    }
+
+    /// Starts with five units at each location.
+    async fn of(running: &'a Running, sku: String) -> Self {
+        let topology = running.topology();
+        let staff = running.staff(ProcessKind::Orders);
+        let anonymous = staff.with_token("");
+        let mut catalogs = Vec::new();
+        let mut catalog_jobs = Vec::new();
+        for process in &topology.processes {
+            if process.kind == ProcessKind::Catalog {
+                catalogs.push(anonymous.at(&process.http));
+                catalog_jobs.push(anonymous.at(process.admin.as_ref().unwrap()));
+            }
+        }
         let mut model = Self {
             running,
-            api: Api::new(running),
+            api: Api::of(&topology),
             dashboard: Dashboard::open(running).await,
-            inventory: chaos::audit::inventory(&running.topology()).unwrap(),
+            staff,
+            manager: hire(running, "manager").pages,
+            catalogs,
+            catalog_jobs,
+            inventory: chaos::audit::inventory(&topology).unwrap(),
             sku,
             shelves: Units::new(),
             orders: Vec::new(),
@@ -90,14 +138,11 @@ impl<'a> Model<'a> {
     }
 
     async fn get(&self, path: &str) -> Value {
-        self.running.staff(ProcessKind::Orders).read(path).await
+        self.staff.read(path).await
     }
 
     async fn post(&self, path: &str, body: Value) -> Value {
-        self.running
-            .staff(ProcessKind::Orders)
-            .command(path, body)
-            .await
+        self.staff.command(path, body).await
     }
 
     fn shelf(&mut self, location: &str) -> &mut u64 {
@@ -177,7 +222,7 @@ impl<'a> Model<'a> {
         let order = answer.json();
         assert_eq!(is_sold, u64::from(units) <= self.all_free(), "{order}");
         if is_sold {
-            stores_have(self.running, &order).await;
+            stores_have(&self.staff, &order).await;
             let id = order["id"].as_str().unwrap().to_owned();
             let waiting = located(&self.get(&format!("orders/{id}/places")).await);
             assert!(
@@ -197,8 +242,9 @@ impl<'a> Model<'a> {
     /// What a shopper on the payment page has.
     async fn hold(&mut self) {
         let id = ReservationId::new(Uuid::now_v7());
+        let ttl_ms = (HOLD_MS_PER_SEED * seeds().count()).min(MAX_HOLD_MS);
         let request =
-            json!({"id": id, "lines": [{"sku": self.sku, "quantity": 1}], "ttl_ms": 120_000});
+            json!({"id": id, "lines": [{"sku": self.sku, "quantity": 1}], "ttl_ms": ttl_ms});
         let request: ReserveRequest = serde_json::from_value(request).unwrap();
         let held = self.inventory.reserve(&context(), &request).await.unwrap();
         let allocations = json!(held.lines[0].allocations);
@@ -227,6 +273,21 @@ impl<'a> Model<'a> {
         *self.shelf(location) = units;
     }
 
+    /// Other seeds wait for the import, so it must not wait for the job's next poll.
+    async fn with_import_job<T>(&self, request: impl Future<Output = T>) -> T {
+        let job = until("the import", async || {
+            for catalog in &self.catalog_jobs {
+                let run = catalog.request(Method::POST, "/jobs/imports/run");
+                run.await.expect(200);
+            }
+            false
+        });
+        tokio::select! {
+            response = request => response,
+            () = job => unreachable!(),
+        }
+    }
+
     /// Imports a file, and returns the form that sets its stock.
     async fn upload(&self, units: [u64; 2]) -> String {
         const PAGE: &str = IMPORT_PAGE;
@@ -234,9 +295,8 @@ impl<'a> Model<'a> {
         let sku = &self.sku;
         let file = format!("SKU,Location,On hand\n{sku},eu-1,{eu}\n{sku},us-1,{us}\n");
         let dashboard = &self.dashboard;
-        dashboard
-            .upload_to(PAGE, PAGE, ("stock.csv", "text/csv"), file.as_bytes())
-            .await;
+        let upload = dashboard.upload_to(PAGE, PAGE, ("stock.csv", "text/csv"), file.as_bytes());
+        self.with_import_job(Box::pin(upload)).await;
         let with_form = async |command: &str| {
             let action = format!("action=\"/do{PAGE}/{command}\"");
             eventually(&action, async || {
@@ -245,9 +305,8 @@ impl<'a> Model<'a> {
             .await
         };
         with_form("apply").await;
-        dashboard
-            .submit(PAGE, "apply", &[("currency:currency", "USD")])
-            .await;
+        let apply = dashboard.submit(PAGE, "apply", &[("currency:currency", "USD")]);
+        self.with_import_job(Box::pin(apply)).await;
         let page = with_form("stock").await;
         // The file has the present numbers, so it may overwrite a SKU that has shipped.
         let import = field(&page, "_import");
@@ -255,13 +314,14 @@ impl<'a> Model<'a> {
     }
 
     async fn set_stock(&self, form: &str, status: u16) {
-        let manager = hire(self.running, "manager").pages;
-        let request = manager.encoded_form(&format!("/do{IMPORT_PAGE}/stock"), form);
+        let path = format!("/do{IMPORT_PAGE}/stock");
+        let request = self.manager.encoded_form(&path, form);
         request.new_key().await.expect(status);
     }
 
     /// A parcel leaves, or else somebody counts, between the upload of a file and its button.
     async fn import_late(&mut self, order: Option<usize>) {
+        let _turn = IMPORT.lock().await;
         let counted = self.shelves["eu-1"];
         let form = self.upload([counted + 3, self.shelves["us-1"]]).await;
         match order.filter(|order| self.shelves[&self.orders[*order].waiting[0].0] > 0) {
@@ -272,6 +332,7 @@ impl<'a> Model<'a> {
     }
 
     async fn import(&mut self, units: [u64; 2]) {
+        let _turn = IMPORT.lock().await;
         let form = self.upload(units).await;
         self.set_stock(&form, 303).await;
         self.shelves = LOCATIONS
@@ -291,11 +352,14 @@ impl<'a> Model<'a> {
         self.get(&format!("stock/{}", self.sku)).await
     }
 
+    fn product_path(&self) -> String {
+        format!("/v1/products/{}", self.sku.to_lowercase())
+    }
+
     /// Chooses a type in the product's form.
     async fn choose(&self, choice: &str, supply: &str) {
-        let catalog = self.running.staff(ProcessKind::Catalog);
-        let found = catalog.read(&format!("products?q={}", self.sku)).await;
-        let page = format!("/products/{}", found["items"][0]["id"].as_str().unwrap());
+        let product = self.catalogs[0].read(&self.product_path()).await;
+        let page = format!("/products/{}", product["id"].as_str().unwrap());
         let name = format!("variants/{}/supply", self.sku);
         self.dashboard
             .submit_to(
@@ -309,10 +373,10 @@ impl<'a> Model<'a> {
 
     /// Waits until all catalogs and the inventory know the type.
     async fn until_supply(&self, supply: &str) {
-        let path = format!("/v1/products/{}", self.sku.to_lowercase());
-        for catalog in self.running.topology().http_of(ProcessKind::Catalog) {
-            until(&format!("{catalog} to sell {supply}"), async || {
-                let product = Client::new(&catalog).get(&path).await.json();
+        let path = self.product_path();
+        for catalog in &self.catalogs {
+            until(&format!("{} to sell {supply}", catalog.base), async || {
+                let product = catalog.get(&path).await.json();
                 product["variants"][0]["supply"]
                     .as_str()
                     .unwrap_or("counted")
@@ -335,7 +399,7 @@ impl<'a> Model<'a> {
         let shopper = self.api.register().await;
         shopper.add(&self.sku, units).await.expect(200);
         let (_, order) = shopper.check_out().await;
-        stores_have(self.running, &order).await;
+        stores_have(&self.staff, &order).await;
         let id = order["id"].as_str().unwrap().to_owned();
         let waiting = located(&self.get(&format!("orders/{id}/places")).await);
         let mut places = waiting.iter();
@@ -482,7 +546,7 @@ impl<'a> Model<'a> {
     }
 
     /// Returns what it did. `None` if the drawn action is not possible now.
-    async fn step(&mut self, random: &mut ChaCha8Rng) -> Option<&'static str> {
+    async fn step(&mut self, story: &[&str], random: &mut ChaCha8Rng) -> Option<&'static str> {
         let nth = random.random_range(0..2);
         let here = LOCATIONS[nth];
         let there = LOCATIONS[1 - nth];
@@ -497,7 +561,7 @@ impl<'a> Model<'a> {
                     .await;
                 "sale"
             }
-            3 if self.all_free() > 0 => {
+            3 if self.all_free() > 0 && is_wanted("hold", 1.0, story, random) => {
                 self.hold().await;
                 "hold"
             }
@@ -515,7 +579,7 @@ impl<'a> Model<'a> {
                     .await;
                 "count"
             }
-            8 if random.random_bool(0.4) => {
+            8 if is_wanted("file", 0.4, story, random) => {
                 self.import([random.random_range(0..=8), self.shelves["us-1"]])
                     .await;
                 "file"
@@ -541,15 +605,15 @@ impl<'a> Model<'a> {
                 self.relocate(order?, here).await;
                 "relocation"
             }
-            16 if self.is_calm() && random.random_bool(0.5) => {
+            16 if self.is_calm() && is_wanted("untracked sale", 0.5, story, random) => {
                 self.sell_untracked(random).await;
                 "untracked sale"
             }
-            17 if self.is_calm() && random.random_bool(0.5) => {
+            17 if self.is_calm() && is_wanted("change of kind", 0.5, story, random) => {
                 self.change_kind(["licence_key", "download"][nth]).await;
                 "change of kind"
             }
-            18 if random.random_bool(0.4) => {
+            18 if is_wanted("late file", 0.4, story, random) => {
                 self.import_late(order).await;
                 "late file"
             }
@@ -557,41 +621,52 @@ impl<'a> Model<'a> {
         })
     }
 
-    async fn end(mut self) {
+    async fn release_all(&mut self) {
         while !self.holds.is_empty() {
             self.release().await;
         }
         self.check("the last release").await;
+    }
+
+    async fn end(mut self) {
+        self.release_all().await;
         stores_agree(self.running).await;
     }
 }
 
 /// An order that was accepted with `202` reaches PostgreSQL a moment later.
-async fn stores_have(running: &Running, order: &Value) {
-    let staff = running.staff(ProcessKind::Orders);
+async fn stores_have(staff: &Staff, order: &Value) {
     let path = format!("orders/{}", order["id"].as_str().unwrap());
     eventually("PostgreSQL to have the order", async || {
-        try_read(&staff, &path).await
+        try_read(staff, &path).await
     })
     .await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_shop_offers_what_the_shelves_can_deliver() {
-    let seed = seed();
+async fn run_story(running: &Running, sku: String, seed: u64) {
     let mut random = ChaCha8Rng::seed_from_u64(seed);
-    let running = Running::exclusive().await;
-    let mut model = Model::new(&running).await;
+    let mut model = Model::of(running, sku).await;
     let mut story = Vec::new();
     while story.len() < MIN_STEPS || BTreeSet::from_iter(&story).len() < ACTIONS {
-        if let Some(action) = model.step(&mut random).await {
+        if let Some(action) = model.step(&story, &mut random).await {
             story.push(action);
             model
                 .check(&format!("seed {seed}: {}", story.join(", ")))
                 .await;
         }
     }
-    model.end().await;
+    model.release_all().await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_shop_offers_what_the_shelves_can_deliver() {
+    let running = Running::exclusive().await;
+    let tag = new_tag();
+    // The comparison of the stores is about the whole shop, and names only SKUs.
+    let sku = |seed: u64| format!("VASE-{tag}-SEED-{seed}");
+    sell_vases(&running, seeds().map(sku)).await;
+    run_seeds(seeds(), |seed| run_story(&running, sku(seed), seed)).await;
+    stores_agree(&running).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -695,7 +770,7 @@ async fn backorders_follow_their_goods_and_the_oldest_is_first() {
         let shopper = model.api.register().await;
         shopper.add(SKU, 2).await.expect(200);
         let (_, order) = shopper.check_out().await;
-        stores_have(&running, &order).await;
+        stores_have(&model.staff, &order).await;
         orders.push(format!("orders/{}", order["id"].as_str().unwrap()));
     }
     let places = async |nth: usize| model.get(&format!("{}/places", orders[nth])).await;
