@@ -16,7 +16,7 @@ spec:
             - |
               install -d -o postgres -m 700 "$PGDATA"
               install -o postgres -m 600 /etc/ssl/private/ssl-cert-snakeoil.key /tmp/key
-              exec postgres-start postgres -c max_connections=$max_connections \
+              exec docker-entrypoint.sh postgres -c max_connections=$max_connections \
                   -c ssl=on -c ssl_key_file=/tmp/key -c ssl_cert_file=/etc/ssl/certs/ssl-cert-snakeoil.pem
           env:
             - {name: PGUSER, value: postgres}
