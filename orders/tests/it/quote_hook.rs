@@ -141,7 +141,10 @@ async fn one_call_prices_every_choice_and_the_order_keeps_its_rates() {
     waiting.has("delivery_address.postal_code");
     assert_eq!(hook.count(), 0);
 
-    let cheapest = quote(&shopper, manhattan()).await;
+    // The ZIP code names the state, so the later quotes with a state need no call.
+    let mut without_state = new_york("10001");
+    without_state.as_object_mut().unwrap().remove("region");
+    let cheapest = quote(&shopper, json!({"delivery_address": without_state})).await;
     assert_eq!(cheapest["rates_source"], "hook");
     assert_eq!(cheapest["total"]["amount"], GROUND);
     assert_eq!(cheapest["shipping_methods"].as_array().unwrap().len(), 2);

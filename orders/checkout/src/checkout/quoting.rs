@@ -8,3 +8,4 @@ pub(crate) mod known_customers;
 pub(crate) mod own_units;
 pub(crate) mod quote_id;
 pub(crate) mod quotes;
+pub(crate) mod regions;

@@ -11,6 +11,7 @@ use orders_records::drafts::{DraftCode, DraftContent, DraftFields, StoredDraft};
 use storefront_types::{Currency, Money, Sku};
 use texts::region;
 
+use super::regions;
 use crate::cart::{CartRecord, Shortage};
 
 /// Orders and reports name the discount of a draft like this.
@@ -104,11 +105,7 @@ impl DraftTerms {
 fn delivers_to(fields: &DraftFields, address: &Destination) -> bool {
     let agreed = &fields.delivery_address;
     let country = address.country.as_str();
-    let code = |typed: Option<&str>| {
-        let typed = typed.unwrap_or_default();
-        let written = region::written(country, typed).unwrap_or_else(|_| typed.to_owned());
-        region::compared(country, &written)
-    };
+    let code = |typed: Option<&str>| regions::code(country, typed.unwrap_or_default());
     let postal_code = address.postal_code.as_deref().unwrap_or_default();
     // The checkout page asks for a state that the earlier order may lack.
     let adds_region = agreed.region.is_none() && agreed.is_known_by(postal_code);

@@ -6,9 +6,9 @@ use orders_api::{Address, Destination};
 use orders_pricing::{Cart, Rates};
 use orders_settings::HookEndpoint;
 use storefront_types::Country;
-use texts::{clean, postcode, region};
+use texts::{clean, postcode};
 
-use super::quote_id::hash;
+use super::{quote_id::hash, regions};
 use crate::{cart::StoredRates, quote_hook::QuoteHook};
 
 pub(crate) struct HookRequest {
@@ -57,20 +57,17 @@ pub fn destination(country: Country, address: &Address) -> Destination {
 fn normalized(address: &Destination) -> Destination {
     let country = address.country.as_str();
     let given = |text: Option<&str>| text.map(clean::line).filter(|text| !text.is_empty());
-    let code = |typed: String| {
-        let written = region::written(country, &typed).unwrap_or(typed);
-        region::compared(country, &written)
-    };
-    let postal_code = address.postal_code.as_deref();
-    let postal_code = postal_code.map(|typed| postcode::written(country, typed));
+    let postal_code = address.postal_code.as_deref().unwrap_or_default();
+    let region = regions::given_or_derived(country, address.region.as_deref(), postal_code);
+    let written = postcode::written(country, postal_code);
     Destination {
         country: address.country,
-        region: given(address.region.as_deref()).map(code),
+        region: given(region.as_deref()).map(|typed| regions::code(country, &typed)),
         name: None,
         line1: given(address.line1.as_deref()),
         line2: given(address.line2.as_deref()),
         city: given(address.city.as_deref()),
-        postal_code: given(postal_code.as_deref()),
+        postal_code: given(Some(written.as_str())),
     }
 }
 

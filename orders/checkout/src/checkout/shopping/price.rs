@@ -14,6 +14,7 @@ use crate::{
         quoting::{
             codes,
             quotes::{self, Choice, NoQuote, Offers},
+            regions,
         },
     },
 };
@@ -37,12 +38,8 @@ impl Checkouts {
         postal_code: &str,
     ) -> Option<DeliveryPlace> {
         let country = country?;
-        let derived = || {
-            let written = texts::postcode::written(country.as_str(), postal_code);
-            texts::postcode::region_of(country.as_str(), &written).map(str::to_owned)
-        };
-        let given = region.filter(|region| !region.trim().is_empty());
-        let region = given.cloned().or_else(derived);
+        let given = region.map(String::as_str);
+        let region = regions::given_or_derived(country.as_str(), given, postal_code);
         Some(match self.quotes.settings.get().await {
             Some(settings) => settings.place(country, region, postal_code),
             None => Place { country, region }.with_code().into(),
