@@ -3,6 +3,7 @@
 mod app;
 mod cart;
 mod checkout;
+mod digest;
 mod hold_contacts;
 mod jobs;
 mod payment_recovery;

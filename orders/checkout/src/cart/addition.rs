@@ -4,8 +4,9 @@
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 use storefront_types::{Currency, Sku};
+
+use crate::digest;
 
 /// More than a cart has lines, so a client can repeat all requests that filled it.
 const MAX_ADDITIONS: usize = 64;
@@ -18,7 +19,7 @@ pub(crate) struct Addition {
 }
 
 fn hash(text: &str) -> String {
-    hex::encode(&Sha256::digest(text.as_bytes())[..8])
+    hex::encode(digest::hash::<8>(text))
 }
 
 impl Addition {

@@ -16,6 +16,7 @@ use super::{
     turns::Turns,
 };
 use crate::{
+    cart::order_id,
     checkout::Finished,
     payment_recovery::{PARALLEL, PaymentRecovery},
 };
@@ -67,7 +68,7 @@ fn waiting_for_payment(reservation: &Reservation) -> Option<(OrderId, Hold)> {
         began: order.placed_at().unix_timestamp(),
         ends: reservation.expires_at?.unix_timestamp(),
     };
-    Some((OrderId::new(reservation.id.uuid()), hold))
+    Some((order_id(reservation.id), hold))
 }
 
 impl Watch {

@@ -6,13 +6,13 @@
 use std::sync::Arc;
 
 use inventory_api::{ClientError, OutcomeCode, ReserveRequest};
-use sha2::{Digest, Sha256};
 use storefront_service::background_context;
 use storefront_types::{ReservationId, Sku};
 use uuid::Uuid;
 
 use crate::{
     checkout::purchase_lines,
+    digest::hash,
     ports::{Command, Inventory},
 };
 
@@ -29,9 +29,9 @@ impl Turns {
 
     /// Returns whether this instance is the first that asks for the read with this name.
     pub(super) async fn take(&self, read: &str) -> Result<bool, ClientError> {
-        let hash = Sha256::digest(format!("read of the payment provider: {read}"));
+        let id = hash::<16>(format!("read of the payment provider: {read}"));
         let request = ReserveRequest {
-            id: ReservationId::new(Uuid::new_v8(std::array::from_fn(|at| hash[at]))),
+            id: ReservationId::new(Uuid::new_v8(id)),
             lines: purchase_lines(Sku::parse(&self.sku).map(|sku| (sku, 1))),
             ttl_ms: inventory_api::MIN_TTL_MS,
             memo: None,

@@ -8,8 +8,8 @@ use orders_settings::HookEndpoint;
 use storefront_types::Country;
 use texts::{clean, postcode};
 
-use super::{quote_id::hash, regions};
-use crate::{cart::StoredRates, quote_hook::QuoteHook};
+use super::regions;
+use crate::{cart::StoredRates, digest::hash_of, quote_hook::QuoteHook};
 
 pub(crate) struct HookRequest {
     pub(crate) endpoint: Arc<HookEndpoint>,
@@ -27,9 +27,9 @@ impl HookRequest {
             return None;
         }
         let body = Rates::request(cart, &normalized(address)).to_string();
-        let hashed = serde_json::to_vec(&(&endpoint.url, endpoint.on_failure, &body));
+        let hashed = hash_of::<16>(&(&endpoint.url, endpoint.on_failure, &body));
         Some(Self {
-            hash: hex::encode(hash::<16>(hashed.unwrap_or_default())),
+            hash: hex::encode(hashed),
             endpoint,
             body,
         })

@@ -8,9 +8,10 @@ use std::collections::BTreeMap;
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use orders_api::{MAX_CART_SELLERS, WayToPay};
 use orders_pricing::{Cart, Id, Names, Offer, Priced, Quote};
-use sha2::{Digest, Sha256};
 use storefront_types::{OrderId, SellerId};
 use uuid::Uuid;
+
+use crate::digest::{hash, hash_of};
 
 /// What the 64 characters of an id leave for the shipping methods of the shop and all sellers.
 const METHODS_BYTES: usize = MAX_CART_SELLERS + 1;
@@ -38,11 +39,6 @@ pub(crate) struct Choices {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct MethodTags(Vec<u8>);
 
-pub(crate) fn hash<const BYTES: usize>(content: impl AsRef<[u8]>) -> [u8; BYTES] {
-    let hash = Sha256::digest(content);
-    std::array::from_fn(|at| hash[at])
-}
-
 /// The same cart at the same price has the same hash, in every region and at any time.
 pub(crate) fn price_hash(cart: OrderId, priced: &Priced) -> PriceHash {
     // Each sale changes the stock, names change no price, and the checkout adds the others.
@@ -56,7 +52,7 @@ pub(crate) fn price_hash(cart: OrderId, priced: &Priced) -> PriceHash {
         via: None,
         ..priced.clone()
     };
-    hash(serde_json::to_vec(&(cart, &priced)).unwrap_or_default())
+    hash_of(&(cart, &priced))
 }
 
 fn tag_bytes(quote: &Quote) -> usize {
@@ -64,7 +60,7 @@ fn tag_bytes(quote: &Quote) -> usize {
 }
 
 fn tag(seller: Option<&SellerId>, method: &Id) -> [u8; MAX_TAG_BYTES] {
-    hash(serde_json::to_vec(&(seller, method)).unwrap_or_default())
+    hash_of(&(seller, method))
 }
 
 pub(crate) fn id_of(cart: OrderId, priced: &Priced) -> String {

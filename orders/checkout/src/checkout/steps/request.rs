@@ -5,7 +5,6 @@ use inventory_api::{
 };
 use orders_api::{CheckoutRequest, Order, OrderStatus};
 use orders_records::AcceptedOrder;
-use serde::Serialize;
 use storefront_types::{IdempotencyKey, OrderId, Problem};
 use uuid::Uuid;
 
@@ -13,8 +12,10 @@ use crate::{
     cart::{CartRecord, NO_CART, Names, Owner, Units, ids, order_id},
     checkout::{
         checkouts::Checkouts,
-        quoting::quote_id::{QuoteId, hash, price_hash},
+        quoting::quote_id::{QuoteId, price_hash},
+        search::units_of,
     },
+    digest::{hash, hash_of},
     return_urls::AllowedUrls,
 };
 
@@ -46,10 +47,6 @@ pub(super) enum Difference {
     /// Its key came first with other terms.
     KeyReused,
     OtherTerms,
-}
-
-fn hash_of<const BYTES: usize>(content: &impl Serialize) -> [u8; BYTES] {
-    hash(serde_json::to_vec(content).unwrap_or_default())
 }
 
 pub(super) fn names_of(checkouts: &Checkouts, owner: &Owner, key: &IdempotencyKey) -> Vec<Uuid> {
@@ -207,10 +204,7 @@ impl Asked {
     }
 
     fn fits_order(&self, order: &Order, is_repeat: bool) -> bool {
-        let lines = order.lines.iter();
-        let mut units: Units = lines
-            .map(|line| (line.sku.clone(), line.quantity))
-            .collect();
+        let mut units = units_of(order);
         units.sort();
         let sent = &self.request.delivery_address;
         let derived = sent.clone().with_derived_region();
