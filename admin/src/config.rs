@@ -38,6 +38,10 @@ pub struct Config {
     /// Folder in which `cargo chaos` creates its reports. The operations page lists the last ones
     #[arg(long, env = "DRILLS")]
     pub drills: Option<PathBuf>,
+    /// JSON file in which the launcher lists the problems that `orders` cannot report, such as those
+    /// of etcd and Patroni. The operations page adds them
+    #[arg(long, env = "PROBLEMS_FILE")]
+    pub problems_file: Option<PathBuf>,
     /// Address of the dashboard for browsers. With https, browsers send the session cookie only
     /// over TLS
     #[arg(long, env = "ADMIN_URL", default_value = "http://localhost")]

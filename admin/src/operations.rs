@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use storefront_tls::{
     Peers,
-    failover::{Expiry, Overview, Primary, problems},
+    failover::{Expiry, Overview, Primary, ShopProblem, problems},
 };
 use storefront_types::CallContext;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
@@ -40,6 +40,7 @@ pub(crate) struct Sources {
     primary: Primary,
     /// `chaos` creates a folder in it for each run.
     drills: Option<PathBuf>,
+    problems_file: Option<PathBuf>,
 }
 
 /// The part of `run.json` that the page shows.
@@ -84,6 +85,7 @@ impl Sources {
             jobs: JobSources::new(config),
             primary,
             drills: config.drills.clone(),
+            problems_file: config.problems_file.clone(),
         }
     }
 
@@ -105,13 +107,23 @@ impl Sources {
         let reports = self.primary.reports();
         let failover = Overview::of(&reports);
         let now_s = OffsetDateTime::now_utc().unix_timestamp().cast_unsigned();
+        let mut found = problems(&reports, &[], now_s);
+        let mut published = self.published_problems().await.unwrap_or_default();
+        published.retain(|one| found.iter().all(|known| known.code != one.code));
+        found.extend(published);
         json!({
-            "problems": problems(&reports, &[], now_s),
+            "problems": found,
             "edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok(), "jobs": jobs,
             "certificate": expiry(failover.certificate.as_ref(), CERTIFICATE_WARNING),
             "ca": expiry(failover.ca.as_ref(), CA_WARNING),
             "failover": failover,
         })
+    }
+
+    /// `None` until the first check has written the file.
+    async fn published_problems(&self) -> Option<Vec<ShopProblem>> {
+        let json = tokio::fs::read(self.problems_file.as_ref()?).await.ok()?;
+        serde_json::from_slice(&json).ok()
     }
 
     /// Returns the page that `chaos` wrote about a drill.

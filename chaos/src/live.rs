@@ -71,7 +71,7 @@ pub(crate) async fn router(
         token: token.to_owned(),
         controls,
         topology_file: topology_file.canonicalize()?,
-        monitor: Monitor::new(injector.clone()).await?,
+        monitor: Monitor::new(injector.clone(), topology_file).await?,
         injector,
         tasks,
     });

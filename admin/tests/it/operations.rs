@@ -1,7 +1,10 @@
 //! The page Operations.
 
+use std::{env, fs, process};
+
 use serde_json::json;
 use storefront_service::jobs::{JobState, JobStatus, SERVICE_PATH};
+use storefront_tls::failover::ShopProblem;
 use time::OffsetDateTime;
 
 use super::shop::Shop;
@@ -44,6 +47,23 @@ async fn a_failing_job_stands_above_the_healthy_ones_with_its_error() {
         assert!(open.contains(text), "{text}: {open}");
     }
     assert!(folded.contains("orders: carts"));
+}
+
+#[tokio::test]
+async fn a_problem_that_the_launcher_has_found_shows_while_it_lasts() {
+    let file = env::temp_dir().join(format!("admin-problems-{}.json", process::id()));
+    let status = json!({"regions": [], "term": null, "orders_to_record": 0, "backlog": null});
+    let flags = ["--problems-file", file.to_str().unwrap()];
+    let shop = Shop::start_with(&[("GET status", 200, status)], &flags).await;
+    let detail = "Patroni is paused";
+    let paused = ShopProblem::new("patroni_paused", "no failover", detail, "standby");
+    assert!(!shop.open("/operations").await.text.contains(detail));
+    for (listed, count) in [(json!([paused]), 1), (json!([]), 0)] {
+        fs::write(&file, listed.to_string()).unwrap();
+        let page = shop.open("/operations").await.text;
+        assert_eq!(page.matches(detail).count(), count, "{page}");
+    }
+    fs::remove_file(&file).unwrap();
 }
 
 #[tokio::test]

@@ -3,18 +3,19 @@
 
 use std::{
     collections::{BTreeMap, BTreeSet},
+    path::{Path, PathBuf},
     sync::Arc,
     time::{Duration, UNIX_EPOCH},
 };
 
-use deploy_api::{ActiveFault, Process, ProcessFault, ProcessKind, Topology};
+use deploy_api::{ActiveFault, PROBLEMS_FILE, Process, ProcessFault, ProcessKind, Topology};
 use fault_proxy::{Condition, FaultView};
 use futures_util::future::join_all;
 use inventory_api::InventoryClient;
 use reqwest::Client;
 use serde::{Deserialize, Serialize};
 use storefront_service::background_context;
-use storefront_tls::failover::{Overview, REPORT_PATH, Report, Standby, problems};
+use storefront_tls::failover::{Overview, REPORT_PATH, Report, ShopProblem, Standby, problems};
 use storefront_types::MAX_PAGE_LIMIT;
 use tokio::{
     sync::Mutex,
@@ -101,6 +102,7 @@ pub(super) struct Monitor {
     injector: Injector,
     inventory: InventoryClient,
     http: Client,
+    problems_file: PathBuf,
     started: Instant,
     last: Mutex<Option<(Instant, Arc<Status>)>>,
 }
@@ -113,11 +115,12 @@ fn of_kind(topology: &Topology, kind: ProcessKind) -> impl Iterator<Item = &Proc
 }
 
 impl Monitor {
-    pub(super) async fn new(injector: Injector) -> anyhow::Result<Self> {
+    pub(super) async fn new(injector: Injector, topology_file: &Path) -> anyhow::Result<Self> {
         Ok(Self {
             inventory: injector.topology().await?.inventory()?,
             injector,
             http: Client::builder().timeout(TIMEOUT).no_proxy().build()?,
+            problems_file: topology_file.with_file_name(PROBLEMS_FILE),
             started: Instant::now(),
             last: Mutex::default(),
         })
@@ -155,6 +158,7 @@ impl Monitor {
         let reports = Vec::from_iter(reports.into_iter().flatten());
         let overview = Overview::of(&reports);
         let problems = problems(&reports, &[], UNIX_EPOCH.elapsed()?.as_secs());
+        let problems = with_published(problems, &self.problems_file).await;
         for region in &mut regions {
             let server = format!("postgres-{}", region.name);
             region.standby = overview
@@ -257,6 +261,15 @@ impl Monitor {
     }
 }
 
+/// Adds the problems that the launcher has found. The file is missing until its first check.
+async fn with_published(mut found: Vec<ShopProblem>, file: &Path) -> Vec<ShopProblem> {
+    let json = tokio::fs::read(file).await.unwrap_or_default();
+    let mut published: Vec<ShopProblem> = serde_json::from_slice(&json).unwrap_or_default();
+    published.retain(|one| found.iter().all(|known| known.code != one.code));
+    found.extend(published);
+    found
+}
+
 fn checkout_counter(line: &str) -> Option<(u16, u64)> {
     let (status, count) = line
         .strip_prefix("edge_checkouts_total{status=\"")?
@@ -317,4 +330,20 @@ fn process_fault(active: &ActiveFault) -> String {
         ProcessFault::Demoted => "demoted",
     };
     format!("{}: {what}", short_target(&active.processes.join(", ")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_problems_that_the_launcher_has_found_are_added_once() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join(PROBLEMS_FILE);
+        let all = ["job:outbox", "etcd"].map(|code| ShopProblem::new(code, "", "", "standby"));
+        let reported = all[..1].to_vec();
+        assert_eq!(with_published(reported.clone(), &file).await, reported);
+        std::fs::write(&file, serde_json::to_vec(&all).unwrap()).unwrap();
+        assert_eq!(with_published(reported, &file).await, all);
+    }
 }

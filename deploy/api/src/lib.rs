@@ -27,6 +27,10 @@ pub const NO_REGION: &str = "everywhere";
 /// In the data directory of a shop whose settings name a payment sandbox. Has its `host:port`.
 pub const SANDBOX_FILE: &str = "sandbox-address";
 
+/// Beside `topology.json`, or in the folder of a machine. Has a JSON list of the problems that `orders`
+/// cannot report, for the dashboard and the live page.
+pub const PROBLEMS_FILE: &str = "problems.json";
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Topology {
     pub name: String,

@@ -189,6 +189,8 @@ impl Nodes<'_> {
             ProcessKind::Admin => {
                 let drills = deploy_api::installation::folder_of_drills();
                 service.flag("--drills", &text(&drills));
+                let problems = text(&self.dir.problems_file());
+                service.environment.push(("PROBLEMS_FILE", problems));
             }
             _ => {}
         }

@@ -135,6 +135,10 @@ impl TopologyDir {
         self.topology_file().with_file_name("live-url")
     }
 
+    pub(crate) fn problems_file(&self) -> PathBuf {
+        self.root.join(deploy_api::PROBLEMS_FILE)
+    }
+
     /// Has the path of a real shop's data. It is outside of that, and so tells a new shop from one
     /// whose data is moved or not mounted.
     pub(crate) fn last_data_file(&self) -> PathBuf {

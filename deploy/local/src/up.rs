@@ -309,6 +309,7 @@ fn start_late(
         show::step("Warning", format_args!("{error:#}"));
     }
     control::announce(supervisor.dir())?;
+    upkeep::publish_problems(supervisor);
     if let Some(settings) = settings {
         upkeep::begin(supervisor, Settings::clone(settings));
     } else if up.topology.is_none() && up.payments.is_none() && up.seed_catalog.is_empty() {

@@ -1,6 +1,6 @@
 //! Keeps a real shop running unattended: restarts crashed processes, saves backups, renews the
-//! internal certificates, rotates logs, and reports problems. The demo has none of this, because drills crash
-//! processes on purpose.
+//! internal certificates, rotates logs, and reports problems. The demo only publishes its problems,
+//! because drills crash processes on purpose.
 
 use std::{
     fs::{self, OpenOptions},
@@ -13,6 +13,8 @@ use crate::{
     certificates::Certificates,
     doctor::{self, Report, monitor},
     process_runner::MAX_LOG_BYTES,
+    region::Shop,
+    secrets::write_private,
     settings::{Backups, Settings},
     show::step,
     supervisor::Supervisor,
@@ -24,6 +26,21 @@ const HOUR: Duration = Duration::from_secs(60 * 60);
 
 /// Pause after a failure, as a multiple of the task's interval. It is at most an hour.
 const BACKOFF: u32 = 10;
+
+/// Short enough for somebody who watches a fault on the live page.
+const PUBLISH_INTERVAL: Duration = Duration::from_secs(5);
+
+/// Tells the dashboard and the live page the problems that they cannot find themselves.
+pub(crate) fn publish_problems(supervisor: &Supervisor) {
+    repeat(supervisor, PUBLISH_INTERVAL, |shop| {
+        let found = Shop::unreported_problems(shop.topology())?;
+        let file = shop.dir().problems_file();
+        if shop.is_stopping() || fs::read(&file).is_ok_and(|known| known == found) {
+            return Ok(());
+        }
+        write_private(&file, &found)
+    });
+}
 
 pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
     let backups = settings.backups.clone();

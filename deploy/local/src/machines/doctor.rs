@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use anyhow::{Context, bail, ensure};
-use deploy_api::{ProcessKind, installation::FOLDER_OF_MACHINE};
+use deploy_api::{PROBLEMS_FILE, ProcessKind, installation::FOLDER_OF_MACHINE};
 use lettre::Address;
 
 use super::{
@@ -12,10 +12,13 @@ use super::{
     health,
     layout::{self, WIREGUARD_PORT},
     machine::Machine,
-    peers, tunnel,
+    peers,
+    system::{self, Reader},
+    tunnel,
 };
 use crate::{
     doctor::{self, Finding, Report, https, monitor},
+    region::Shop,
     settings::Settings,
     show::{print_rows, say},
 };
@@ -75,7 +78,7 @@ pub(super) fn is_first(machine: &Machine) -> bool {
     !before.any(|region| health::is_ready(region, ProcessKind::Redis).is_ok())
 }
 
-/// One pass of the timer that e-mails problems to the owners.
+/// One pass of the timer that e-mails problems to the owners, and tells them to the dashboard.
 pub(crate) fn monitor() -> anyhow::Result<u8> {
     let machine = Machine::required()?;
     let settings = machine.settings()?;
@@ -88,8 +91,10 @@ pub(crate) fn monitor() -> anyhow::Result<u8> {
     let is_first = is_first(&machine);
     let is_own = |check: &str| is_first || CHECKS_OF_A_MACHINE.contains(&check);
     let shop = (&machine.topology(), &settings);
-    monitor::tell_owners(&layout::own(""), shop, failures.collect(), is_own)?;
-    Ok(0)
+    let told = monitor::tell_owners(&layout::own(""), shop, failures.collect(), is_own);
+    let unreported = Shop::unreported_problems(machine.topology())?;
+    system::put(&layout::own(PROBLEMS_FILE), &unreported, Reader::Services)?;
+    told.map(|()| 0)
 }
 
 fn same_settings(machine: &Machine, etcd: &Etcd) -> Finding {

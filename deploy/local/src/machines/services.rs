@@ -117,6 +117,10 @@ impl Services<'_> {
             networks: NETWORK,
         };
         variables.extend(self.settings.variables(kind, &host));
+        if kind == Admin {
+            let problems = layout::own(deploy_api::PROBLEMS_FILE);
+            variables.push(("PROBLEMS_FILE", problems.display().to_string()));
+        }
         if kind == Edge {
             variables.extend(self.settings.https_variables(&PublicEdge {
                 acme_folder: &data,

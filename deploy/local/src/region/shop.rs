@@ -86,6 +86,18 @@ impl Shop {
         found
     }
 
+    /// The content of [`deploy_api::PROBLEMS_FILE`]. The list is empty if no inventory node responds,
+    /// which `orders` reports.
+    pub(crate) fn unreported_problems(topology: Topology) -> anyhow::Result<Vec<u8>> {
+        let shop = Self::of(topology)?;
+        let now_s = UNIX_EPOCH.elapsed()?.as_secs();
+        let found = match shop.state_with_failover() {
+            Ok(state) => state.unreported(shop.problems(&state), now_s),
+            Err(_) => Vec::new(),
+        };
+        Ok(serde_json::to_vec(&found)?)
+    }
+
     async fn read(&self) -> anyhow::Result<State> {
         let view = self.inventory.settled_view().await?;
         let mut nodes = Vec::new();

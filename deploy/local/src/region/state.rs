@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, bail, ensure};
 use inventory_api::{Member, MemberRole, Placement};
-use storefront_tls::failover::{Overview, ShopProblem, Standby};
+use storefront_tls::failover::{Overview, ShopProblem, Standby, problems};
 
 use super::failover::Failover;
 
@@ -163,6 +163,14 @@ impl State {
         problems
     }
 
+    /// Leaves out what a reader of the reports of `orders` finds itself, and sooner. That includes
+    /// whatever stops sales.
+    pub(crate) fn unreported(&self, mut all: Vec<ShopProblem>, now_s: u64) -> Vec<ShopProblem> {
+        let reported = problems(&self.placement.reports, &[], now_s);
+        all.retain(|one| !one.stops_sales && reported.iter().all(|known| known.code != one.code));
+        all
+    }
+
     /// Fails unless the region's nodes are in sync and its `orders`, if it `needs_orders`, sells.
     pub(crate) fn check_works(&self, region: &str, needs_orders: bool) -> anyhow::Result<()> {
         let mut nodes = self
@@ -248,6 +256,8 @@ impl State {
 
 #[cfg(test)]
 mod tests {
+    use storefront_tls::failover::Report;
+
     use super::*;
 
     /// The leader and the primary are in `eu`, and the standby in `us`.
@@ -307,6 +317,26 @@ mod tests {
             assert!(state.if_lost("eu")[1].contains("STOP"), "{state:?}");
             assert!(evacuation(&state).is_err(), "{state:?}");
         }
+    }
+
+    #[test]
+    fn the_pages_get_the_problems_that_orders_cannot_report() {
+        let mut state = state();
+        state.nodes[2].is_healthy = false;
+        state.overview.standbys.clear();
+        state.failover = Some(Failover {
+            etcd_voters: 3,
+            healthy_etcd: ["eu", "us"].map(str::to_owned).into(),
+            is_paused: true,
+        });
+        state.placement.reports = vec![Report::default()];
+        let mut all = problems(&state.placement.reports, &[], 0);
+        assert_eq!(all[0].code, "no_database");
+        all.push(ShopProblem::no_leader("the inventory has no leader"));
+        all.extend(state.failover_problems());
+        let codes = Vec::from_iter(state.unreported(all, 0).into_iter().map(|one| one.code));
+        let expected = ["inventory_node:3", "etcd", "patroni_paused", "no_standby"];
+        assert_eq!(codes, expected);
     }
 
     #[test]
