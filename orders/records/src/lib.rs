@@ -73,6 +73,7 @@ pub use payment::{
 pub use places::Allocation;
 pub use record_error::RecordError;
 pub use recovery::{
+    coupon_use::{RECOUNT_VERSION, recount_coupons},
     effects::look_again,
     loss::Loss,
     orders::{OrderRecovery, Pass, record_now},

@@ -2,7 +2,7 @@
 //! idempotent.
 
 pub(crate) mod claims;
-mod coupon_use;
+pub(crate) mod coupon_use;
 pub(crate) mod effects;
 pub(crate) mod holds;
 pub(crate) mod loss;

@@ -12,7 +12,9 @@ use inventory_api::{
 use orders_checkout::purchase_lines;
 use orders_db::Connections;
 use orders_pricing::{is_redemption, virtual_location};
-use orders_records::{credit_again_since, gift_cards::Balances, withhold_again_since};
+use orders_records::{
+    credit_again_since, gift_cards::Balances, recount_coupons, withhold_again_since,
+};
 use orders_stock::{LostCommands, book_again_since};
 use serde::Serialize;
 use sqlx::{Connection, PgConnection};
@@ -99,6 +101,7 @@ pub(crate) async fn repeat_since(
     if let Some(lost) = lost {
         lost.debit(&mut sql, inventory).await?;
     }
+    recount_coupons(&mut sql).await?;
     Ok(total)
 }
 

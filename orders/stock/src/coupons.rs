@@ -6,6 +6,9 @@
 //!
 //! PostgreSQL has each change of the stock before the inventory does it. After a crash, any
 //! instance repeats the same command, and the inventory does it once.
+//!
+//! After either store has lost writes, what the inventory has got is derived from its stock and the
+//! uses, so a repeated change of the limit counts once.
 
 use std::time::Duration;
 
@@ -15,6 +18,7 @@ use inventory_api::{
 };
 use orders_db::{Connections, Wakeup, within};
 use orders_pricing::{Discount, Id, coupon_sku, virtual_location};
+use orders_records::RECOUNT_VERSION;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use sqlx::{AssertSqlSafe, types::Json};
@@ -37,6 +41,41 @@ const DUE: &str = "
         full join coupon_stock on discount_id = limited.id
     where plan is not null or is_deleted
         or (limited.id is not null and (setting_version is distinct from version or due_at <= now()))";
+
+/// The version 0 marks the restock of an order that the inventory has sold twice.
+const COUNT_USES: &str = "
+    select coalesce(sum(case when is_former then item.quantity else back.returned end), 0)::bigint as not_counted,
+        coalesce(sum(item.quantity - back.cancelled) filter (where not is_former), 0)::bigint as recorded,
+        coalesce(bool_or(back.is_pending), false) as has_pending_restock
+    from (
+        select order_item.order_id, order_item.quantity,
+            began_at is not null and exists (select from shop_order where id = order_item.order_id and placed_at < began_at) as is_former
+        from order_item, coupon_stock where sku = $1 and discount_id = $2
+    ) item, lateral (
+        select coalesce(sum((body ->> 'quantity')::bigint) filter (where done_at is not null), 0) as returned,
+            coalesce(sum((body ->> 'quantity')::bigint) filter (where done_at is not null and version > 0), 0) as cancelled,
+            bool_or(done_at is null) as is_pending
+        from order_effect where order_id = item.order_id and kind = 'restock' and body ->> 'sku' = $1
+    ) back";
+
+/// What PostgreSQL knows about the uses of a coupon.
+#[derive(Clone, Copy, sqlx::FromRow)]
+struct Uses {
+    /// Sales of the SKU that came back, or that used a former discount with this id.
+    not_counted: i64,
+    recorded: i64,
+    /// The inventory may have its use already, which then counts twice.
+    has_pending_restock: bool,
+}
+
+impl Uses {
+    /// Either store may know a sale that the other lacks. `stock` must be the later read, so that a
+    /// concurrent restock can only make this too high.
+    fn granted(self, stock: &Stock) -> i64 {
+        let sold = stock.totals.sold.cast_signed() - self.not_counted;
+        stock.on_hand().cast_signed() + sold.max(self.recorded)
+    }
+}
 
 /// The next change of a coupon's stock. Older versions of `orders` also carry it out.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -61,6 +100,9 @@ struct Coupon {
     /// for a new coupon, also one with the id of a deleted one.
     granted: Option<i64>,
     short: i64,
+    /// `granted` may be wrong: a store has lost writes, or staff have repeated a lost cancellation,
+    /// which restocks nothing.
+    needs_recount: bool,
 }
 
 /// Never ends.
@@ -74,11 +116,14 @@ async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow
     // A coupon stays due while shoppers hold too many of its uses, so changed ones come first.
     let due = sqlx::query_as::<_, Coupon>(AssertSqlSafe(format!(
         "select coalesce(limited.id, discount_id) as id, value as discount, version, coupon_stock.xmin::text as row_version, plan,
-             case when not is_deleted then units + surplus end as granted, coalesce(short, 0) as short
+             case when not is_deleted then units + surplus end as granted, coalesce(short, 0) as short,
+             setting_version is not distinct from $2
+                 or exists (select from uncertain_receipt where sku = 'coupon:' || discount_id and order_id is not null) as needs_recount
          {DUE}
          order by setting_version is not distinct from version, due_at limit $1",
     )));
-    for coupon in within(due.bind(BATCH_SIZE).fetch_all(sql)).await? {
+    let due = due.bind(BATCH_SIZE).bind(RECOUNT_VERSION);
+    for coupon in within(due.fetch_all(sql)).await? {
         finish_item(&coupon.id, stock_coupon(sql, inventory, &coupon).await);
     }
     Ok(())
@@ -93,10 +138,16 @@ async fn stock_coupon(
     let plan = match &coupon.plan {
         Some(Json(plan)) => Some(plan.clone()),
         None => {
+            let mut uses = None;
+            if coupon.needs_recount {
+                let count = sqlx::query_as::<_, Uses>(COUNT_USES);
+                let count = count.bind(sku.as_str()).bind(&coupon.id);
+                uses = Some(within(count.fetch_one(sql)).await?);
+            }
             let context = background_context();
             let stock = inventory.stock(&context, &sku, Consistency::Linearizable);
             let stock = stock.await?.unwrap_or_else(|| Stock::none(sku.clone()));
-            plan(sql, coupon, &stock).await?
+            plan(sql, coupon, &stock, uses).await?
         }
     };
     let Some(plan) = plan else {
@@ -118,6 +169,7 @@ async fn plan(
     sql: &Connections,
     coupon: &Coupon,
     stock: &Stock,
+    uses: Option<Uses>,
 ) -> anyhow::Result<Option<ChangePlan>> {
     let discount = coupon.discount.clone();
     let discount: Option<Discount> = discount.map(serde_json::from_value).transpose()?;
@@ -137,10 +189,11 @@ async fn plan(
         Some(until) if until <= now => 0,
         _ => i64::from(limit),
     };
-    let granted = match coupon.granted {
-        Some(granted) => granted + (stock.totals.short.cast_signed() - coupon.short).max(0),
+    let granted = match (coupon.granted, uses) {
+        (Some(_), Some(uses)) => uses.granted(stock),
+        (Some(granted), None) => granted + (stock.totals.short.cast_signed() - coupon.short).max(0),
         // A former discount with this id may have left some. Its holds count as uses.
-        None => stock.on_hand().cast_signed(),
+        (None, _) => stock.on_hand().cast_signed(),
     };
     let units = (wanted - granted).max(-stock.available().cast_signed());
     let plan = (units != 0).then(|| ChangePlan {
@@ -152,6 +205,10 @@ async fn plan(
     let due_at = match units != 0 || (granted > wanted && stock.reserved() > 0) {
         true => Some(now),
         false => until.filter(|until| *until > now),
+    };
+    let version = match uses.is_some_and(|uses| uses.has_pending_restock) {
+        true => coupon.version.and(Some(RECOUNT_VERSION)),
+        false => coupon.version,
     };
     let is_reused_id = coupon.granted.is_none() && stock.totals.sold > 0;
     let store = sqlx::query(
@@ -168,7 +225,7 @@ async fn plan(
         .bind(granted + units - i64::from(limit))
         .bind(stock.totals.short.cast_signed())
         .bind(plan.as_ref().map(Json))
-        .bind(coupon.version)
+        .bind(version)
         .bind(due_at)
         .bind(is_reused_id);
     let is_stored = within(store.execute(sql)).await?.rows_affected() == 1;

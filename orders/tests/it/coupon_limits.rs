@@ -23,12 +23,12 @@ pub(super) async fn write_winter(orders: &ServiceProcess, method: Method, body: 
     written.expect_success();
 }
 
-async fn set_limit(orders: &ServiceProcess, limit: u32) {
+pub(super) async fn set_limit(orders: &ServiceProcess, limit: u32) {
     let patch = json!({"max_redemptions": limit});
     write_winter(orders, Method::PATCH, &patch).await;
 }
 
-async fn left(running: &Running, orders: &ServiceProcess) -> u64 {
+pub(super) async fn left(running: &Running, orders: &ServiceProcess) -> u64 {
     // The first pass may only finish an earlier change.
     for _ in 0..2 {
         orders.run_job("coupons").await;
@@ -43,7 +43,7 @@ async fn with_coupon(shop: &Shop, orders: &ServiceProcess) -> Shopper {
 }
 
 /// Returns the id of an order with the coupon.
-async fn redeem(shop: &Shop, orders: &ServiceProcess) -> String {
+pub(super) async fn redeem(shop: &Shop, orders: &ServiceProcess) -> String {
     let shopper = with_coupon(shop, orders).await;
     let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
     assert_eq!(bought.1["total"]["amount"], 1_800, "{}", bought.1);

@@ -1,5 +1,6 @@
 //! PostgreSQL goes back in time, as after a restore or the promotion of a standby that lagged.
 
+mod coupons;
 mod model;
 
 use std::process::Command;
@@ -70,6 +71,19 @@ async fn invoices_become(running: &Running, expected: &[i64]) {
         numbers == expected
     })
     .await;
+}
+
+async fn reconcile(running: &Running) {
+    let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+    command
+        .args(["reconcile", "--inventory-plaintext"])
+        .args(["--inventory", &running.inventory_address])
+        .env("ORDERS_TIMEOUT_SCALE", "4")
+        .env("DATABASE_URL", &running.database_url);
+    let done = tokio::task::spawn_blocking(move || command.output());
+    let done = done.await.unwrap().unwrap();
+    let said = String::from_utf8_lossy(&done.stderr);
+    assert!(done.status.success(), "{said}");
 }
 
 fn resume(running: &Running, arguments: &[&str]) -> (Option<i32>, String) {

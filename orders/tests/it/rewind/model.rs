@@ -3,17 +3,14 @@
 //!
 //! The model is the shop before the failure: afterwards it has the same units, balances and refunds.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    process::Command,
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use orders_records::{HOLD_TAG, REPEAT_TAG};
 use rand::{RngExt, SeedableRng, rngs::StdRng, seq::IndexedRandom};
 use serde_json::{Value, json};
 use test_support::{ServiceProcess, Staff, eventually, seed, until};
 
-use super::{copy, resume};
+use super::{copy, reconcile, resume};
 use crate::{
     digital::sell_keys_and_cards,
     paying::{LONG_MS, Shop, key, order_of, pay},
@@ -221,20 +218,6 @@ impl World {
         all.unwrap().into_iter().map(entry).collect()
     }
 
-    async fn reconcile(&self) {
-        let running = &self.shop.running;
-        let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
-        command
-            .args(["reconcile", "--inventory-plaintext"])
-            .args(["--inventory", &running.inventory_address])
-            .env("ORDERS_TIMEOUT_SCALE", "4")
-            .env("DATABASE_URL", &running.database_url);
-        let done = tokio::task::spawn_blocking(move || command.output());
-        let done = done.await.unwrap().unwrap();
-        let said = String::from_utf8_lossy(&done.stderr);
-        assert!(done.status.success(), "{said}");
-    }
-
     /// Afterwards `orders` is stopped, and the chosen stores are back at random points.
     async fn work_and_fail(&mut self, database: bool, inventory: bool) -> Before {
         let mut point = |is_lost: bool| is_lost.then(|| self.random.random_range(0..STEPS * 2 / 3));
@@ -327,7 +310,7 @@ async fn the_inventory_gets_back_all_that_it_has_lost() {
     let mut world = World::open().await;
     let before = world.work_and_fail(false, true).await;
     for _ in 0..2 {
-        world.reconcile().await;
+        reconcile(&world.shop.running).await;
         let lamps = world.shop.running.stock("LAMP").await;
         assert_eq!(lamps.available(), before.books.lamps);
     }
@@ -342,7 +325,7 @@ async fn the_inventory_gets_back_all_that_it_has_lost() {
 async fn after_a_loss_in_both_stores_the_shop_waits_for_an_operator() {
     let mut world = World::open().await;
     let before = world.work_and_fail(true, true).await;
-    world.reconcile().await;
+    reconcile(&world.shop.running).await;
     world.process = world.shop.orders(None).await;
     world.until_held().await;
     let running = &world.shop.running;

@@ -10,6 +10,7 @@ use time::OffsetDateTime;
 
 use crate::{
     gift_cards::{self, withheld},
+    recovery::coupon_use::recount_if_limit_changed,
     store_credit,
 };
 
@@ -56,6 +57,7 @@ pub(super) async fn follow(
         let keep = sqlx::query(KEEP_RECEIPTS).bind(Json(&page.items));
         within(keep.execute(sql)).await?;
         for SkuMovement { sku, movement } in &page.items {
+            recount_if_limit_changed(sql, (sku, movement), is_lost.then_some(since)).await?;
             match (gift_card_of(sku), movement.kind) {
                 (Some(card), MovementKind::Received) => restore_card(sql, card, movement).await?,
                 (Some(card), MovementKind::Adjusted) if is_lost => {
