@@ -105,14 +105,18 @@ impl DraftTerms {
 fn delivers_to(fields: &DraftFields, address: &Destination) -> bool {
     let agreed = &fields.delivery_address;
     let country = address.country.as_str();
-    let code = |typed: Option<&str>| regions::code(country, typed.unwrap_or_default());
+    let code = |typed: Option<&str>, postal_code: &str| {
+        let region = regions::given_or_derived(country, typed, postal_code);
+        regions::code(country, &region.unwrap_or_default())
+    };
     let postal_code = address.postal_code.as_deref().unwrap_or_default();
     // The checkout page asks for a state that the earlier order may lack.
     let adds_region = agreed.region.is_none() && agreed.is_known_by(postal_code);
     country == agreed.country
         && (!region::is_needed(country)
             || adds_region
-            || code(address.region.as_deref()) == code(agreed.region.as_deref()))
+            || code(address.region.as_deref(), postal_code)
+                == code(agreed.region.as_deref(), &agreed.postal_code))
         && (fields.follows.is_none()
             || agreed.postal_code.is_empty()
             || agreed.is_known_by(postal_code))
@@ -244,6 +248,8 @@ mod tests {
         for (draft, region, postal_code, expected) in [
             (&alone, "Texas", "75201", true),
             (&alone, "AK", "99501", false),
+            (&alone, "", "75201", true),
+            (&alone, "", "99501", false),
             (&added, "tx", "78701", true),
             (&added, "TX", "75201", false),
             (&without_state, "TX", "78701", true),
