@@ -650,6 +650,10 @@ async fn run_story(running: &Running, sku: String, seed: u64) {
     while story.len() < MIN_STEPS || BTreeSet::from_iter(&story).len() < ACTIONS {
         if let Some(action) = model.step(&story, &mut random).await {
             story.push(action);
+            // A staff token lasts ten minutes, and a long story beside other seeds can take longer.
+            if story.len().is_multiple_of(MIN_STEPS) {
+                model.staff = running.staff(ProcessKind::Orders);
+            }
             model
                 .check(&format!("seed {seed}: {}", story.join(", ")))
                 .await;
