@@ -1,7 +1,8 @@
 //! A circuit breaker for PostgreSQL. Pure: callers pass the time.
 //!
 //! It opens when a connection breaks, or when a call times out and no other call got an answer
-//! since that call began. So one slow statement or a full pool does not count as an outage.
+//! since that call began. So one slow statement or a full pool does not count as an outage. It also
+//! opens when commits stall, although PostgreSQL then still answers reads.
 //!
 //! While it is open, calls fail at once. A background task probes PostgreSQL every second. In a
 //! process without this task, one call per second is the probe.
@@ -19,6 +20,8 @@ pub(crate) struct CircuitBreaker {
     probe_at: Option<Duration>,
     /// A background task probes PostgreSQL, so no call has to.
     has_background_probe: bool,
+    /// Commits wait for the standby, so only a commit shows that the outage has ended.
+    is_stalled: bool,
 }
 
 impl CircuitBreaker {
@@ -27,6 +30,7 @@ impl CircuitBreaker {
             answered_at: None,
             probe_at: None,
             has_background_probe: false,
+            is_stalled: false,
         }
     }
 
@@ -54,7 +58,21 @@ impl CircuitBreaker {
     /// Closes the circuit breaker, because PostgreSQL answered. An error message is an answer too.
     pub(crate) fn answered(&mut self, now: Duration) {
         self.answered_at = Some(self.answered_at.map_or(now, |last| last.max(now)));
-        self.probe_at = None;
+        if !self.is_stalled {
+            self.probe_at = None;
+        }
+    }
+
+    /// Opens the circuit breaker until [`Self::committed`].
+    pub(crate) fn stalled(&mut self, now: Duration) {
+        self.is_stalled = true;
+        self.open(now);
+    }
+
+    /// Closes the circuit breaker, because the background probe has committed.
+    pub(crate) fn committed(&mut self, now: Duration) {
+        self.is_stalled = false;
+        self.answered(now);
     }
 
     /// Opens the circuit breaker, unless PostgreSQL answered another call since `began`.
@@ -108,6 +126,17 @@ mod tests {
         assert!(!breaker.allows_call(at(60_000)));
         breaker.answered(at(60_001));
         assert!(breaker.allows_call(at(60_002)));
+    }
+
+    #[test]
+    fn only_a_commit_ends_a_stall() {
+        let mut breaker = CircuitBreaker::new();
+        breaker.use_background_probe();
+        breaker.stalled(at(10));
+        breaker.answered(at(11));
+        assert!(!breaker.allows_call(at(12)));
+        breaker.committed(at(13));
+        assert!(breaker.allows_call(at(14)));
     }
 
     #[test]

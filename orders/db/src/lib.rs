@@ -74,6 +74,9 @@ static CIRCUIT_BREAKER: Mutex<CircuitBreaker> = Mutex::new(CircuitBreaker::new()
 /// Notified when the circuit breaker opens.
 static OUTAGE: Notify = Notify::const_new();
 
+/// Notified when a call times out.
+static TIMEOUT: Notify = Notify::const_new();
+
 /// The circuit breaker measures time from here.
 static PROCESS_START: LazyLock<Instant> = LazyLock::new(Instant::now);
 
@@ -158,11 +161,27 @@ pub async fn watch(sql: Connections, job: Job) {
             // Until then, checkouts are quicker without PostgreSQL.
             let _ = tokio::time::timeout(PROBE_CONNECT, sql.warmed_up()).await;
             tracing::info!("PostgreSQL answers again");
-            circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
+            circuit_breaker(|breaker| breaker.committed(PROCESS_START.elapsed()));
         }
         anyhow::Ok(())
     };
-    job.every(PROBE_INTERVAL, probe).await;
+    tokio::join!(job.every(PROBE_INTERVAL, probe), notice_stalls(&sql));
+}
+
+/// A primary that has lost its synchronous standby answers reads, but commits nothing until Patroni
+/// drops the standby. Never returns.
+async fn notice_stalls(sql: &Connections) {
+    loop {
+        TIMEOUT.notified().await;
+        // The interval exceeds the statement timeout, so a slow statement does not count.
+        let is_stalled = sqlx::query_scalar(
+            "select exists (select from pg_stat_activity
+                 where wait_event = 'SyncRep' and query_start < clock_timestamp() - interval '1400 milliseconds')",
+        );
+        if let Ok(true) = within(is_stalled.fetch_one(sql)).await {
+            note_result(|breaker| breaker.stalled(PROCESS_START.elapsed()));
+        }
+    }
 }
 
 /// Commits a small transaction, as recording an order does. A server can accept connections while no
@@ -192,13 +211,22 @@ pub async fn within<T>(
         Err(_) => Err(DatabaseError::NoAnswer { after: deadline }),
     };
     let now = PROCESS_START.elapsed();
+    note_result(|breaker| match &result {
+        Err(error) if error.is_timeout() => {
+            breaker.timed_out(began, now);
+            TIMEOUT.notify_one();
+        }
+        Err(error) if error.is_disconnect() => breaker.open(now),
+        _ => breaker.answered(now),
+    });
+    result
+}
+
+/// Tells the waiting calls if the result has opened the circuit breaker.
+fn note_result(note: impl FnOnce(&mut CircuitBreaker)) {
     let has_opened = circuit_breaker(|breaker| {
         let was_open = breaker.is_open();
-        match &result {
-            Err(error) if error.is_timeout() => breaker.timed_out(began, now),
-            Err(error) if error.is_disconnect() => breaker.open(now),
-            _ => breaker.answered(now),
-        }
+        note(breaker);
         breaker.is_open() && !was_open
     });
     if has_opened {
@@ -206,7 +234,6 @@ pub async fn within<T>(
         note_outage();
         OUTAGE.notify_waiters();
     }
-    result
 }
 
 /// Stops waiting for a call as soon as another one has found PostgreSQL down. For shoppers, who can

@@ -1,9 +1,11 @@
-//! `orders` sells while PostgreSQL is stopped, also after a restart, and while Redis only reads.
+//! `orders` sells while PostgreSQL is stopped, also after a restart, and while it or Redis only reads.
 
 use std::{process::Command, time::Duration};
 
 use local_servers::{Postgres, free_port};
-use test_support::{Client, until};
+use serde_json::json;
+use sqlx::Executor;
+use test_support::{Client, eventually, until};
 
 use super::running::{Running, new_guest};
 
@@ -54,6 +56,63 @@ async fn a_restart_while_postgresql_is_stopped_does_not_close_the_region() {
     .await;
     assert_eq!(running.count("shop_order").await, 2);
     Client::new(orders.admin).get("/readyz").await.expect(200);
+    stop(&mut server);
+}
+
+/// The region of the standby is lost, so its shoppers come to another one, which keeps their carts in
+/// PostgreSQL.
+#[tokio::test(flavor = "multi_thread")]
+async fn shoppers_of_another_region_buy_while_commits_wait_for_a_lost_standby() {
+    let mut running = Running::start().await;
+    running.receive("MUG", "eu-1", 100).await;
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::set_permissions(
+        folder.path(),
+        std::os::unix::fs::PermissionsExt::from_mode(0o755),
+    )
+    .unwrap();
+    let place = folder.path().join("server");
+    let log = place.with_extension("log");
+    let mut server = Postgres::start(&place, free_port().unwrap(), PASSWORD, &log).unwrap();
+    running.timeout_scale = 1;
+    running.database_url = server.url(PASSWORD, "postgres");
+    let orders = running.orders_in("us", &running.redis_url, None, &[]).await;
+    new_guest(&orders).buy(&[("MUG", 1)]).await;
+
+    let mut sql = running.sql().await;
+    let lose = "alter system set synchronous_standby_names = 'lost'";
+    sql.execute(lose).await.unwrap();
+    sql.execute("select pg_reload_conf()").await.unwrap();
+    let mut writer = running.sql().await;
+    let writing = tokio::spawn(async move {
+        let write = "select pg_logical_emit_message(true, 'test', '')";
+        while writer.execute(write).await.is_ok() {}
+    });
+    until("a commit that waits for the standby", async || {
+        let waits = "select exists (select from pg_stat_activity where wait_event = 'SyncRep')";
+        sqlx::query_scalar(waits).fetch_one(&mut sql).await.unwrap()
+    })
+    .await;
+    let shopper = eventually("a cart that takes a line", async || {
+        let shopper = new_guest(&orders);
+        let line = json!({"sku": "MUG", "quantity": 2});
+        let status = shopper.post("/v1/cart/add", line).await.status;
+        (status == 200).then_some(shopper)
+    })
+    .await;
+    let (status, order) = shopper.check_out().await;
+    assert_eq!(status, 202, "{order}");
+
+    writing.abort();
+    let go_on = "alter system reset synchronous_standby_names";
+    sql.execute(go_on).await.unwrap();
+    sql.execute("select pg_reload_conf()").await.unwrap();
+    let path = format!("/v1/orders/{}", order["id"].as_str().unwrap());
+    until("the recorded order", async || {
+        shopper.get(&path).await.json()["status"] == "placed"
+    })
+    .await;
+    assert_eq!(running.count("shop_order").await, 2);
     stop(&mut server);
 }
 
