@@ -721,7 +721,8 @@ async fn put_off(
     effect: &Claimed,
     error: &NotDone,
 ) -> Result<(), DatabaseError> {
-    // Waiting for the rate limit is no attempt. The first one stays: it may have sent a request.
+    // A usual wait is no attempt, or the next failure would back off for minutes. The first one stays:
+    // it may have sent a request.
     let update = sqlx::query(
         "update order_effect set last_error = $2, next_attempt_at = now() + $3::bigint * interval '1 second',
              attempts = attempts - ($4 and attempts > 1)::integer
@@ -731,6 +732,6 @@ async fn put_off(
         .bind(effect.id)
         .bind((!error.is_usual()).then(|| error.to_string()))
         .bind(error.wait_s(effect))
-        .bind(matches!(error, NotDone::RateLimited(_)));
+        .bind(error.is_usual());
     within(update.execute(sql)).await.map(drop)
 }
