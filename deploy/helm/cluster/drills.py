@@ -10,7 +10,8 @@ from commands import eventually, expect, shell
 from shoppers import Shop
 
 # The Job runs in eu, and may break all regions.
-VALUES = "--set drills.allowFaults=true,drills.namespace=shop-eu,drills.enabled=$(test $1 = eu && echo true || echo false)"
+VALUES = "--set drills.allowFaults=true,drills.namespace=shop-eu,drills.reports=reports,drills.enabled=$(test $1 = eu && echo true || echo false)"
+REPORTS = "{apiVersion: v1, kind: PersistentVolumeClaim, metadata: {name: reports}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}"
 RATE = ["--rate", os.environ["RATE"]] if os.environ.get("RATE") else []
 
 

@@ -14,6 +14,7 @@ import installation
 import standby
 from commands import Failure, eventually, expect, resources, shell
 from installation import follow, quote, recovery
+from move import move
 from shoppers import Browser, Shop, visitor
 
 # As in the test of Compose
@@ -137,7 +138,7 @@ def lost_region(shop: Shop) -> None:
 
 # The restore follows the lost volume, because it must cope with the new id of that node.
 STEPS: dict[Callable[[], Shop], list[Callable[[Shop], None]]] = {
-    installation.one_region: [first_order, policies, upgrade, drain, lost_node, lost_volume, restore],
+    installation.one_region: [first_order, policies, upgrade, drain, lost_node, lost_volume, restore, move],
     installation.three_regions: [database_region, lost_region],
     installation.with_standby: [drills.pod_deletion, drills.leader_pause, standby.evacuation, drills.region_partition, drills.region_loss, standby.lost_for_good],
 }

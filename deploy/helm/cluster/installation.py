@@ -32,12 +32,16 @@ def follow(page: str, *commands: str) -> str:
     return shell("\n".join(quote(page, words) for words in commands))
 
 
-def begin() -> None:
+def begin(keeps_secrets: bool = False) -> None:
     """Deletes the shop of an earlier step, and creates the secrets. The cluster has no Docker, so `deploy` runs outside of its image."""
     LAST_SHOP.unlink(missing_ok=True)
     shell("kubectl delete namespace shop-eu shop-us shop-ap --ignore-not-found")
-    shutil.rmtree("secrets", ignore_errors=True)
-    shell(re.sub(r"docker run .* deploy secrets /secrets", '"$STATE/programs/deploy" secrets secrets', quote("kubernetes", "deploy secrets")))
+    script = quote("kubernetes", "deploy secrets")
+    if keeps_secrets:
+        shell(script[script.index("kubectl create namespace") :])
+    else:
+        shutil.rmtree("secrets", ignore_errors=True)
+        shell(re.sub(r"docker run .* deploy secrets /secrets", '"$STATE/programs/deploy" secrets secrets', script))
     shell("kubectl config set-context --current --namespace shop-eu")
 
 
@@ -50,9 +54,9 @@ def one_region() -> Shop:
     return Shop("eu")
 
 
-def begin_regions() -> None:
+def begin_regions(keeps_secrets: bool = False) -> None:
     """Each region gets a node of its own, so it fails with that node."""
-    begin()
+    begin(keeps_secrets)
     follow("kubernetes", "for region in us ap; do\n    kubectl create namespace")
     for region, node in NODE_OF_REGION.items():
         shell(f"kubectl annotate namespace shop-{region} scheduler.alpha.kubernetes.io/node-selector=kubernetes.io/hostname=node-{node}")
@@ -66,6 +70,7 @@ def three_regions() -> Shop:
 
 def with_standby() -> Shop:
     begin_regions()
+    shell("kubectl apply -n shop-eu -f -", f"---\n{drills.REPORTS}")
     shell(quote("kubernetes-standby", "region eu --set").replace('"${@:2}"', f'{drills.VALUES} "${{@:2}}"'))
     return Shop(*NODE_OF_REGION)
 
@@ -93,10 +98,12 @@ def installed(install: Callable[[], Shop]) -> Iterator[Shop]:
     else:
         print(time.strftime("%T"), install.__name__)
         shop = install()
+    regions = shop.regions
     try:
         yield shop
     finally:
-        LAST_SHOP.write_bytes(pickle.dumps({install.__name__: shop}))
+        # With other regions, it is no longer of this kind.
+        LAST_SHOP.write_bytes(pickle.dumps({install.__name__: shop} if shop.regions == regions else {}))
 
 
 def explain_failure(test: Callable[[], None]) -> None:
