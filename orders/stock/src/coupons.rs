@@ -103,6 +103,8 @@ struct Coupon {
     /// `granted` may be wrong: a store has lost writes, or staff have repeated a lost cancellation,
     /// which restocks nothing.
     needs_recount: bool,
+    /// PostgreSQL has no row, and is not yet compared with the inventory, which brings back a lost one.
+    may_be_lost: bool,
 }
 
 /// Never ends.
@@ -118,7 +120,8 @@ async fn stock_coupons(sql: &Connections, inventory: &InventoryClient) -> anyhow
         "select coalesce(limited.id, discount_id) as id, value as discount, version, coupon_stock.xmin::text as row_version, plan,
              case when not is_deleted then units + surplus end as granted, coalesce(short, 0) as short,
              setting_version is not distinct from $2
-                 or exists (select from uncertain_receipt where sku = 'coupon:' || discount_id and order_id is not null) as needs_recount
+                 or exists (select from uncertain_receipt where sku = 'coupon:' || discount_id and order_id is not null) as needs_recount,
+             discount_id is null and not is_compared_with_inventory() as may_be_lost
          {DUE}
          order by setting_version is not distinct from version, due_at limit $1",
     )));
@@ -147,6 +150,9 @@ async fn stock_coupon(
             let context = background_context();
             let stock = inventory.stock(&context, &sku, Consistency::Linearizable);
             let stock = stock.await?.unwrap_or_else(|| Stock::none(sku.clone()));
+            if coupon.may_be_lost && stock.totals.sold > 0 {
+                return Ok(());
+            }
             plan(sql, coupon, &stock, uses).await?
         }
     };

@@ -71,6 +71,18 @@ async fn a_lost_discount_keeps_its_uses_when_staff_create_it_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_used_discount_without_its_row_gets_no_uses_before_the_comparison() {
+    let (shop, orders) = Shop::open(100, LONG_MS).await;
+    winter(&orders, 5).await;
+    let order = redeem(&shop, &orders).await;
+    until_acknowledged(&shop.running, &order).await;
+    let never = "create or replace function is_compared_with_inventory() returns boolean language sql as 'select false'";
+    shop.running.execute(never).await;
+    shop.running.execute("delete from coupon_stock").await;
+    assert_eq!(left(&shop.running, &orders).await, 4);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_restored_inventory_gets_a_lowered_limit_that_the_stock_history_lacks() {
     let (mut shop, orders) = Shop::open(100, LONG_MS).await;
     winter(&orders, 10).await;
