@@ -6,7 +6,7 @@ use test_support::eventually;
 use time::OffsetDateTime;
 
 use super::{
-    requests::ask_for,
+    requests::{act, ask_for},
     running::{Running, as_owner, new_guest},
     transitions::at_rest,
 };
@@ -37,8 +37,8 @@ async fn waiting_for_the_comparison_with_the_inventory_is_no_attempt() {
     let mut sql = running.sql().await;
     let never = "create or replace function is_compared_with_inventory() returns boolean language sql as 'select false'";
     sql.execute(never).await.unwrap();
-    let cancel = ask_for(&shopper, &id, "cancel", json!({}));
-    cancel.await.expect(200);
+    let staff = as_owner(&orders);
+    act(&staff, &id, "cancel", json!({})).await.expect(200);
     let mut after = OffsetDateTime::UNIX_EPOCH;
     for _ in 0..3 {
         let (attempts, next_at) = eventually("the next wait", async || {

@@ -99,6 +99,15 @@ pub(crate) struct Running {
 impl Drop for Running {
     fn drop(&mut self) {
         self.stop.cancel();
+        // The log goes with the folder, and only it has the cause of a `503`.
+        if std::thread::panicking() {
+            let log = std::fs::read_to_string(self.folder.path().join("orders.log"));
+            let log = log.unwrap_or_default();
+            let is_warning = |line: &&str| line.contains("WARN") || line.contains("ERROR");
+            for line in log.lines().filter(is_warning).take(50) {
+                eprintln!("orders: {line}");
+            }
+        }
     }
 }
 
