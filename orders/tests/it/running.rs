@@ -104,8 +104,9 @@ impl Drop for Running {
             let log = std::fs::read_to_string(self.folder.path().join("orders.log"));
             let log = log.unwrap_or_default();
             let is_warning = |line: &&str| line.contains("WARN") || line.contains("ERROR");
-            for line in log.lines().filter(is_warning).take(50) {
-                eprintln!("orders: {line}");
+            // CI repeats only the end of the output, which must keep the panic.
+            for line in log.lines().rev().filter(is_warning).take(5) {
+                eprintln!("orders, newest first: {line:.400}");
             }
         }
     }
