@@ -267,6 +267,7 @@ async fn open_shop(
     );
     let http = reqwest::Client::builder()
         .pool_max_idle_per_host(MOST_VISITS)
+        .pool_idle_timeout(storefront_tls::POOL_IDLE_TIMEOUT)
         .redirect(reqwest::redirect::Policy::none())
         .build()?;
     // A shop of an older version knows neither links nor assistants.

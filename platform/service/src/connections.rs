@@ -18,7 +18,7 @@ use hyper_util::{
     server::graceful::{GracefulShutdown, Watcher},
     service::TowerToHyperService,
 };
-use storefront_tls::{Acceptor, PeerName};
+use storefront_tls::{Acceptor, POOL_IDLE_TIMEOUT, PeerName};
 use tokio::{
     io::{AsyncBufReadExt, AsyncRead, AsyncWrite, BufReader},
     net::{TcpListener, TcpStream},
@@ -32,8 +32,8 @@ use tower::ServiceExt;
 const HTTP2_PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 
 /// Time limit for the head of a request, so that a slow client cannot hold a connection open. Over
-/// HTTP/2, the time between two pings.
-const HEAD_LIMIT: Duration = Duration::from_secs(30);
+/// HTTP/2, the time between two pings. It also ends an idle connection, after its client has left it.
+const HEAD_LIMIT: Duration = POOL_IDLE_TIMEOUT.saturating_add(Duration::from_secs(5));
 
 /// Pause after a failed accept, for example when the process has no free file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);

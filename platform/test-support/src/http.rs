@@ -4,6 +4,7 @@ use std::{
     collections::BTreeMap,
     fmt::{self, Display},
     sync::{Arc, Mutex},
+    time::Duration,
 };
 
 use futures_util::future::BoxFuture;
@@ -16,6 +17,9 @@ use crate::{contract::Exchange, wait::saw};
 
 /// Browsers give up after as many.
 const MAX_REDIRECTS: usize = 20;
+
+/// Services close idle connections after 30 s. A request must not cross that.
+const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Values by name, whatever their path and host.
 type Cookies = Arc<Mutex<BTreeMap<String, String>>>;
@@ -43,6 +47,7 @@ impl Client {
     /// An API client, which keeps no cookies. `base` is a URL or `HOST:PORT`.
     pub fn new(base: impl Display) -> Self {
         let http = reqwest::Client::builder().redirect(Policy::none());
+        let http = http.pool_idle_timeout(POOL_IDLE_TIMEOUT);
         Self {
             http: http.build().unwrap(),
             base: base_url(base),

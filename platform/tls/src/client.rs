@@ -1,6 +1,6 @@
 //! A pooled HTTP/1.1 client for mutual TLS and plaintext.
 
-use std::{error::Error as StdError, fmt};
+use std::{error::Error as StdError, fmt, time::Duration};
 
 use http::{Request, Response};
 use hyper::body::{Body, Incoming};
@@ -13,6 +13,10 @@ use crate::{Connector, refusal};
 
 /// Limit of idle connections per node. A burst may open more, which close afterwards.
 const MAX_IDLE: usize = 256;
+
+/// How long a client may keep an idle connection to a service. Services wait longer, because a
+/// request that crosses their close has an unknown outcome.
+pub const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// An HTTP client. Clones are cheap and share their connections.
 pub struct HttpClient<B> {
@@ -67,6 +71,7 @@ where
         let mut builder = Client::builder(TokioExecutor::new());
         builder
             .pool_timer(TokioTimer::new())
+            .pool_idle_timeout(POOL_IDLE_TIMEOUT)
             .pool_max_idle_per_host(MAX_IDLE);
         Self {
             client: builder.build(connector),

@@ -29,7 +29,7 @@ mod via;
 
 pub use accept::{Accepted, Acceptor};
 pub use args::{InventoryTlsArgs, TlsArgs, TlsFlags};
-pub use client::{HttpClient, RequestError};
+pub use client::{HttpClient, POOL_IDLE_TIMEOUT, RequestError};
 pub use connect::{Connector, Stream};
 pub use files::{TlsError, TlsPaths, provider as crypto_provider};
 pub use identity::Tls;

@@ -28,7 +28,7 @@ use hyper_util::{
 };
 use storefront_service::DEADLINE_HEADER;
 use storefront_tls::{
-    Connector,
+    Connector, POOL_IDLE_TIMEOUT,
     failover::{BreakerSettings, Failure, Primary, Reached},
     keep_resolved, service_connector,
 };
@@ -56,9 +56,8 @@ const DEADLINE: HeaderName = HeaderName::from_static(DEADLINE_HEADER);
 /// network, and another one can take the request.
 const UNREACHABLE_AFTER: Duration = Duration::from_secs(1);
 
-/// Idle connections to each instance, and how long they stay open.
+/// Idle connections to each instance.
 const MAX_IDLE: usize = 256;
-const IDLE: Duration = Duration::from_secs(60);
 
 /// The budget for retries: a fifth of the requests of the last ten seconds. Two more per second let
 /// a quiet edge retry at all.
@@ -167,7 +166,7 @@ impl Upstream {
         let mut client = Client::builder(TokioExecutor::new());
         client
             .pool_timer(TokioTimer::new())
-            .pool_idle_timeout(IDLE)
+            .pool_idle_timeout(POOL_IDLE_TIMEOUT)
             .pool_max_idle_per_host(MAX_IDLE);
         Self {
             client: client.build(connector),

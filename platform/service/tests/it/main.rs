@@ -17,6 +17,7 @@ use test_support::{Client, Reply};
 use tokio_util::sync::CancellationToken;
 
 mod jobs;
+mod keep_alive;
 mod metric_names;
 mod peers;
 mod traces;

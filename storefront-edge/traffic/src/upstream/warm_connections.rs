@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use axum::body::Body;
 use http::Request;
-use storefront_tls::failover::PROBE_OFTEN;
+use storefront_tls::{POOL_IDLE_TIMEOUT, failover::PROBE_OFTEN};
 use tokio::{
     task::JoinSet,
     time::{sleep, timeout},
@@ -15,8 +15,8 @@ use super::{UNREACHABLE_AFTER, Upstream};
 /// The account's page makes this many calls at once.
 const CONNECTIONS: usize = 6;
 
-/// A service closes a connection after 30 s without a request.
-const KEEP_ALIVE_INTERVAL: Duration = Duration::from_secs(20);
+/// Leaves time for a round of requests before the pool closes the connections.
+const KEEP_ALIVE_INTERVAL: Duration = POOL_IDLE_TIMEOUT.saturating_sub(Duration::from_secs(5));
 
 impl Upstream {
     /// Never returns.
