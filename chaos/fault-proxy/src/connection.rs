@@ -10,6 +10,7 @@ use std::{
 use deploy_api::links::Condition;
 use socket2::{Domain, Protocol, SockRef, Socket, Type};
 use tokio::{
+    io::{Interest, Ready},
     net::{TcpListener, TcpStream},
     sync::watch,
     time::{Instant, sleep_until, timeout},
@@ -153,17 +154,22 @@ fn abort(stream: &TcpStream) {
 
 /// Connects to the target after one simulated round trip, as soon as the link lets connections
 /// through.
+///
+/// The kernel accepts callers that a real black hole would leave in their TCP handshake. Those that
+/// give up must not reach the target, or a heal would bring it all attempts of the fault at once.
 async fn open(
     caller: &TcpStream,
     link: &LinkState,
     mut condition: watch::Receiver<Condition>,
 ) -> Result<TcpStream, Broken> {
     let accepted = Instant::now();
+    let mut was_held = false;
     loop {
         let now = *condition.borrow_and_update();
         if now.reset {
             return Err(Broken::Reset);
         }
+        was_held |= !now.connects();
         let done = accepted + now.round_trip();
         if now.connects() && done <= Instant::now() {
             break;
@@ -173,6 +179,9 @@ async fn open(
             () = sleep_until(done), if now.connects() => {}
         }
     }
+    if was_held && has_closed(caller).await {
+        return Err(Broken::Closed);
+    }
     caller.set_nodelay(true)?;
     let late = |_| Broken::from(io::Error::from(io::ErrorKind::TimedOut));
     let target = timeout(CONNECT_LIMIT, TcpStream::connect(link.spec.target))
@@ -180,6 +189,12 @@ async fn open(
         .map_err(late)??;
     target.set_nodelay(true)?;
     Ok(target)
+}
+
+/// Also sees a close behind unread bytes.
+async fn has_closed(caller: &TcpStream) -> bool {
+    let ready = timeout(Duration::ZERO, caller.ready(Interest::READABLE)).await;
+    ready.is_ok_and(|ready| ready.is_ok_and(Ready::is_read_closed))
 }
 
 async fn both_ways(

@@ -133,6 +133,27 @@ async fn a_black_hole_delivers_data_after_it_heals() {
 }
 
 #[tokio::test]
+async fn a_caller_that_gave_up_in_a_black_hole_never_reaches_the_target() {
+    let proxy = Proxy::start().await;
+    proxy.set(Condition::cut()).await;
+    for request in [&b""[..], b"abandoned"] {
+        let mut caller = TcpStream::connect(proxy.link).await.unwrap();
+        caller.write_all(request).await.unwrap();
+    }
+    until("the proxy to accept both", async || {
+        proxy.view().await.accepted_connections == 2
+    })
+    .await;
+    proxy.heal().await;
+    until("the proxy to close both", async || {
+        proxy.view().await.open_connections == 0
+    })
+    .await;
+    let (mut caller, mut called) = proxy.connect().await;
+    passes(&mut caller, &mut called, 1).await;
+}
+
+#[tokio::test]
 async fn a_black_hole_applies_backpressure() {
     let proxy = Proxy::start().await;
     let (mut caller, _called) = proxy.connect().await;
