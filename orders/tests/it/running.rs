@@ -14,8 +14,8 @@ use storefront_service::Listeners;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::{CallContext, CommandId, Quantity, ShopperId, Sku};
 use test_support::{
-    Client, ServiceProcess, Shopper, Staff, TestRedis, database_from_template, eventually,
-    free_address, saw, service_command, single_node, until,
+    Client, ServiceProcess, Shopper, Staff, TestRedis, Warnings, database_from_template,
+    eventually, free_address, saw, service_command, single_node, until,
 };
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
@@ -88,6 +88,8 @@ pub(crate) struct Running {
     pub(crate) catalog_admin: SocketAddr,
     /// The owner at the catalog.
     pub(crate) merchant: Staff,
+    /// Before `folder`, which deletes the logs.
+    _warnings: Warnings,
     pub(crate) folder: tempfile::TempDir,
     /// Multiplies the timeouts for PostgreSQL and Redis. Tests of these timeouts set it to 1.
     pub(crate) timeout_scale: u8,
@@ -99,16 +101,6 @@ pub(crate) struct Running {
 impl Drop for Running {
     fn drop(&mut self) {
         self.stop.cancel();
-        // The log goes with the folder, and only it has the cause of a `503`.
-        if std::thread::panicking() {
-            let log = std::fs::read_to_string(self.folder.path().join("orders.log"));
-            let log = log.unwrap_or_default();
-            let is_warning = |line: &&str| line.contains("WARN") || line.contains("ERROR");
-            // CI repeats only the end of the output, which must keep the panic.
-            for line in log.lines().rev().filter(is_warning).take(5) {
-                eprintln!("orders, newest first: {line:.400}");
-            }
-        }
     }
 }
 
@@ -133,6 +125,7 @@ impl Running {
             merchant: Staff::new(&catalog, &*TOKEN),
             catalog,
             catalog_admin,
+            _warnings: Warnings::in_folder(folder.path()),
             folder,
             timeout_scale: 4,
             _redis: redis,

@@ -17,6 +17,7 @@ mod shared_servers;
 pub mod tools;
 mod users;
 mod wait;
+mod warnings;
 
 pub use chromium::Page;
 pub use contract::skip_contract_checks;
@@ -32,3 +33,4 @@ pub use service::{ServiceProcess, TestRedis, TestServer, free_address};
 pub use shared_servers::{postgres_url, redis_url};
 pub use users::{Shopper, Staff, address};
 pub use wait::{eventually, eventually_blocking, eventually_within, saw, until};
+pub use warnings::Warnings;

@@ -43,4 +43,3 @@ mod stores;
 mod tour;
 mod two_tabs;
 mod usage;
-mod warnings;

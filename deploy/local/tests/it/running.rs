@@ -14,17 +14,14 @@ use deploy::{Programs, Spec, Supervisor, TopologyDir};
 use deploy_api::{Control, ProcessKind, Topology};
 use serde_json::Value;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
-use test_support::{Client, Staff, eventually, other_programs, saw, settle, until};
+use test_support::{Client, Staff, Warnings, eventually, other_programs, saw, settle, until};
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
     task::spawn_blocking,
 };
 use uuid::Uuid;
 
-use crate::{
-    stores::{receive, sql},
-    warnings::Warnings,
-};
+use crate::stores::{receive, sql};
 
 /// On two processors, two topologies would run into each other's timeouts. `.config/nextest.toml`
 /// has the same limit for tests in separate processes.
@@ -113,7 +110,7 @@ impl Running {
     fn open(file: PathBuf, turn: Option<SemaphorePermit<'static>>) -> Self {
         let control = Control::open(&Control::file_beside(&file), "test").unwrap();
         Self {
-            _warnings: Warnings::beside(&file),
+            _warnings: Warnings::in_folder(&file.with_file_name("logs")),
             file,
             control,
             own: None,
@@ -155,7 +152,7 @@ impl Running {
             directory,
         });
         Self {
-            _warnings: Warnings::beside(&file),
+            _warnings: Warnings::in_folder(&file.with_file_name("logs")),
             file,
             control: dir.control().unwrap(),
             own,

@@ -1,6 +1,7 @@
 //! Shows what the shop has logged while a test failed. CI keeps no files.
 
 use std::{
+    collections::BTreeMap,
     fs::{self, File},
     io::{BufRead, BufReader, Seek, SeekFrom},
     path::{Path, PathBuf},
@@ -13,18 +14,17 @@ const MAX_LINES: usize = 3;
 const MAX_CHARACTERS: usize = 400;
 
 /// Prints the last warnings and errors since its creation, if a panic drops it.
-pub(crate) struct Warnings {
-    /// Each log, with its length at the start.
-    logs: Vec<(PathBuf, u64)>,
+pub struct Warnings {
+    folder: PathBuf,
+    lengths_at_start: BTreeMap<PathBuf, u64>,
 }
 
 impl Warnings {
-    pub(crate) fn beside(topology_file: &Path) -> Self {
-        let logs = fs::read_dir(topology_file.with_file_name("logs"));
-        let logs = logs.into_iter().flatten().flatten();
-        let logs = logs.filter_map(|log| Some((log.path(), log.metadata().ok()?.len())));
+    /// Watches the `.log` files in `folder`, also those that appear later.
+    pub fn in_folder(folder: &Path) -> Self {
         Self {
-            logs: logs.collect(),
+            folder: folder.to_owned(),
+            lengths_at_start: log_lengths(folder),
         }
     }
 }
@@ -34,14 +34,23 @@ impl Drop for Warnings {
         if !thread::panicking() {
             return;
         }
-        for (log, start) in &self.logs {
+        for log in log_lengths(&self.folder).keys() {
             let process = log.file_stem().unwrap_or_default().display();
-            let warnings = warnings_in(log, *start).unwrap_or_default();
+            let start = self.lengths_at_start.get(log).copied();
+            let warnings = warnings_in(log, start.unwrap_or(0)).unwrap_or_default();
             for line in &warnings[warnings.len().saturating_sub(MAX_LINES)..] {
                 eprintln!("{process}: {line:.MAX_CHARACTERS$}");
             }
         }
     }
+}
+
+fn log_lengths(folder: &Path) -> BTreeMap<PathBuf, u64> {
+    let files = fs::read_dir(folder).into_iter().flatten().flatten();
+    files
+        .filter(|file| file.path().extension().is_some_and(|kind| kind == "log"))
+        .filter_map(|log| Some((log.path(), log.metadata().ok()?.len())))
+        .collect()
 }
 
 fn warnings_in(log: &Path, start: u64) -> Option<Vec<String>> {
