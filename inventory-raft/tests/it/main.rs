@@ -9,6 +9,7 @@ mod cluster;
 mod durability;
 mod failover;
 mod golden;
+mod handshakes;
 mod identities;
 mod large_entries;
 mod ledger;

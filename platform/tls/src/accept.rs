@@ -1,12 +1,20 @@
 //! Accepts TLS connections at a port and authenticates the caller.
 
-use std::{io, net::SocketAddr, sync::Arc, time::Duration};
+use std::{
+    io,
+    net::SocketAddr,
+    sync::{Arc, LazyLock},
+    thread,
+    time::Duration,
+};
 
 use rustls::ServerConfig;
 use tokio::{
     io::{AsyncReadExt, AsyncWriteExt},
     net::TcpStream,
+    runtime::{Builder, Handle, Runtime},
     sync::{OwnedSemaphorePermit, Semaphore},
+    task::JoinSet,
     time::timeout,
 };
 use tokio_rustls::{TlsAcceptor, server::TlsStream};
@@ -23,6 +31,19 @@ const MAX_HANDSHAKES: usize = 256;
 /// Limits for reading the rest of a refused caller's request before closing the connection.
 const LINGER_LIMIT: Duration = Duration::from_secs(1);
 const LINGER_BYTES: u64 = 256 * 1024;
+
+/// Handshakes have their own threads. After a partition, hundreds of callers connect at once, and
+/// open connections would wait behind them: on an inventory leader, also Raft's heartbeats.
+static HANDSHAKE_RUNTIME: LazyLock<Option<Runtime>> = LazyLock::new(|| {
+    let processors = thread::available_parallelism().map_or(1, usize::from);
+    Builder::new_multi_thread()
+        .worker_threads(processors.div_ceil(2))
+        .thread_name("tls-handshakes")
+        .enable_time()
+        .build()
+        .inspect_err(|error| tracing::warn!(%error, "TLS handshakes get no threads of their own"))
+        .ok()
+});
 
 /// A connection whose client certificate was verified.
 #[derive(Debug)]
@@ -57,7 +78,7 @@ impl Acceptor {
     /// Performs the handshake. Returns `None` after refusing the caller; the refusal is logged and
     /// counted.
     pub async fn accept(&self, stream: TcpStream, remote: SocketAddr) -> Option<Accepted> {
-        match timeout(HANDSHAKE_LIMIT, self.handshake(stream)).await {
+        match timeout(HANDSHAKE_LIMIT, self.handshake_aside(stream)).await {
             Ok(Ok(accepted)) => Some(accepted),
             Ok(Err(error)) => {
                 refusal::log(self.port, &remote, &error);
@@ -75,7 +96,16 @@ impl Acceptor {
         }
     }
 
-    async fn handshake(&self, stream: TcpStream) -> io::Result<Accepted> {
+    async fn handshake_aside(&self, stream: TcpStream) -> io::Result<Accepted> {
+        let runtime = HANDSHAKE_RUNTIME.as_ref();
+        let runtime = runtime.map_or_else(Handle::current, |own| own.handle().clone());
+        // Its drop ends the handshake.
+        let mut task = JoinSet::new();
+        task.spawn_on(self.clone().handshake(stream), &runtime);
+        task.join_next().await.ok_or(io::ErrorKind::Interrupted)??
+    }
+
+    async fn handshake(self, stream: TcpStream) -> io::Result<Accepted> {
         let accepting = self.tls.accept(stream).into_fallible();
         let stream = match accepting.await {
             Ok(stream) => stream,
