@@ -139,6 +139,7 @@ async fn a_caller_that_gave_up_in_a_black_hole_never_reaches_the_target() {
     for request in [&b""[..], b"abandoned"] {
         let mut caller = TcpStream::connect(proxy.link).await.unwrap();
         caller.write_all(request).await.unwrap();
+        is_silent(&mut caller).await;
     }
     until("the proxy to accept both", async || {
         proxy.view().await.accepted_connections == 2
