@@ -234,14 +234,22 @@ async fn the_audit_or_a_constraint_notices_each_mutation() {
                 ),
             ),
         ];
+        // Effects are of several kinds, and their ids would choose one at random.
+        let effects = database.run(&format!(
+            "select id from order_effect where '{table}' = 'order_effect' and body ->> 'quantity' is distinct from '0'"
+        ));
+        let effects = effects.lines().map(|id| {
+            let delete = format!("delete from order_effect where id = '{id}'");
+            (":delete".to_owned(), delete)
+        });
         database.run(&format!(
             "drop table if exists saved; create table saved as table {table}"
         ));
-        for (change, statement) in changes.chain(rows) {
+        for (change, statement) in changes.chain(rows).chain(effects) {
             if is_unchecked(table, &change) {
                 continue;
             }
-            match database.attempt(&format!("{statement} returning 1")) {
+            match database.attempt(&format!("{statement} returning {table}::text")) {
                 Err(error)
                     if error.contains("violates")
                         || error.contains("can only be updated to DEFAULT") => {}
@@ -249,9 +257,9 @@ async fn the_audit_or_a_constraint_notices_each_mutation() {
                 Ok(changed) if changed.is_empty() => {
                     unnoticed.push(format!("{table}{change} (no row)"))
                 }
-                Ok(_) => {
+                Ok(row) => {
                     if agrees(&running).await.is_ok() {
-                        unnoticed.push(format!("{table}{change}"));
+                        unnoticed.push(format!("{table}{change} of {row}"));
                     }
                     database.run(&format!("delete from {table}; insert into {table} overriding system value table saved"));
                     // A deleted order takes its commitments along.
