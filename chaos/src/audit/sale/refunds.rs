@@ -29,6 +29,7 @@ pub(super) fn check(record: &Record, history: &History) -> impl Iterator<Item = 
         .or_else(|| (issued > credit).then(difference))
         .or_else(|| to_cards(record))
         .or_else(|| to_payment(record, refunded - cards - credit))
+        .or_else(|| by_hand(record))
         .or_else(|| for_units(record, history, refunded));
     let amounts = amounts.map(|what| record.violation("wrong_refund", what));
     let missing = (issued < credit).then(|| record.violation("gift_card_not_issued", difference()));
@@ -186,6 +187,25 @@ fn to_payment(record: &Record, due: i64) -> Option<String> {
         None => sent == due,
     };
     (!agrees).then(|| format!("its payment has to get {due} back, but gets {sent}"))
+}
+
+/// Without the provider, the sum has only a bound, so each refund must have its own effects: for what
+/// staff have to send, or else for what the shop has waived.
+fn by_hand(record: &Record) -> Option<String> {
+    record.quote.pay_later.as_ref()?;
+    record.transitions.iter().find_map(|(transition, change)| {
+        let refund = change.breakdown.as_ref()?;
+        let due = match refund.to_payment {
+            0 => refund.offset + refund.not_charged,
+            to_payment => to_payment,
+        };
+        let version = transition.version;
+        let refunds = record.effects_of("refund");
+        let own = refunds.filter(|(effect, _)| effect.version == version);
+        let sent: i64 = own.map(|(_, body)| body.amount.amount).sum();
+        (sent != due)
+            .then(|| format!("its change {version} has to give {due} back, but gives {sent}"))
+    })
 }
 
 /// Each failure moves the next attempt ahead, so a failing refund is as old as its change.
