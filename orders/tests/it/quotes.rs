@@ -1,5 +1,7 @@
 //! Quotes, coupons and gift cards: the shopper pays the price that the shop showed.
 
+use std::sync::Mutex;
+
 use serde_json::{Value, json};
 use test_support::{ServiceProcess, Shopper, eventually};
 
@@ -212,6 +214,45 @@ async fn staff_correct_a_state_if_the_price_stays_the_same() {
             .unwrap()
             .contains("taxes or shipping")
     );
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_quote_never_leaves_out_a_gift_card_whose_balance_is_unreadable() {
+    /// Reads of a card with this in their request get no answer.
+    static LOST: Mutex<Option<&str>> = Mutex::new(None);
+    let mut running = Running::start().await;
+    let line = running.inventory_behind_proxy().await;
+    running.receive("LAMP", "eu-1", 100).await;
+    line.filter(|bytes| {
+        let request = String::from_utf8_lossy(bytes);
+        let is_read = request.starts_with("GET ") && request.contains("giftcard");
+        !(is_read
+            && LOST
+                .lock()
+                .unwrap()
+                .is_some_and(|part| request.contains(part)))
+    });
+    let orders = running.orders(None, &[]).await;
+    let card = json!({"balance": {"amount": 500, "currency": "USD"}});
+    let card = as_owner(&orders).command("gift-cards", card).await;
+    let sku = format!("giftcard:{}", card["id"].as_str().unwrap());
+    running.until_for_sale(&sku).await;
+    let shopper = new_guest(&orders);
+    shopper.fill(&[("LAMP", 1)]).await;
+    with_code(&shopper, card["code"].as_str().unwrap()).await;
+
+    *LOST.lock().unwrap() = Some("giftcard");
+    let wanted = json!({"delivery_address": {"country": GERMANY}});
+    ask_quote(&shopper, wanted).await.expect(503);
+    shopper.checkout(json!({})).new_key().await.expect(503);
+    assert_eq!(shopper.cart().await["total"]["amount"], 2_000);
+
+    *LOST.lock().unwrap() = Some("consistency=local");
+    let quote = quote(&shopper, GERMANY).await;
+    assert_eq!(quote["to_pay"]["amount"], 1_500, "{quote}");
+    let (status, order) = buy(&shopper, &quote).await;
+    assert_eq!(status, 201, "{order}");
+    assert_eq!(order["gift_cards"][0]["amount"]["amount"], 500);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -14,7 +14,7 @@ use storefront_service::Listeners;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::{CallContext, CommandId, Quantity, ShopperId, Sku};
 use test_support::{
-    Client, ServiceProcess, Shopper, Staff, TestRedis, Warnings, database_from_template,
+    Client, Proxy, ServiceProcess, Shopper, Staff, TestRedis, Warnings, database_from_template,
     eventually, free_address, saw, service_command, single_node, until,
 };
 use time::OffsetDateTime;
@@ -131,11 +131,30 @@ impl Running {
             _redis: redis,
             stop,
         };
+        running.until_elected().await;
+        running
+    }
+
+    async fn until_elected(&self) {
         eventually("a leader", async || {
-            running.inventory.cluster(&context()).await.ok()?.leader
+            self.inventory.cluster(&context()).await.ok()?.leader
         })
         .await;
-        running
+    }
+
+    /// Gives the next `orders` an empty inventory behind a proxy. The node has to advertise the
+    /// proxy's address, because clients follow the leader.
+    pub(crate) async fn inventory_behind_proxy(&mut self) -> Proxy {
+        let [client, raft] = [(); 2].map(|()| free_address());
+        let proxy = Proxy::to(client).await;
+        let [own, advertised] = [client, proxy.address].map(|address| format!("@{address}@"));
+        let line = single_node("test", &self.folder.path().join("proxied"), client, raft);
+        let line = line.iter().map(|word| word.replace(&own, &advertised));
+        run_inventory(line.collect(), &self.stop).await;
+        self.inventory_address = proxy.address.to_string();
+        self.inventory = InventoryClient::new(vec![self.inventory_address.clone()]);
+        self.until_elected().await;
+        proxy
     }
 
     /// Saves a snapshot of the inventory, as `inventoryctl snapshot save` does.

@@ -159,6 +159,7 @@ impl From<NoQuote> for NotBought {
             NoQuote::Invalid => Self::TooLarge,
             NoQuote::NoRates => Self::Unavailable(Service::QuoteHook),
             NoQuote::NoPostcode => Self::NoPostcode,
+            NoQuote::NoBalance => Self::Unavailable(Service::Inventory),
         }
     }
 }

@@ -86,6 +86,22 @@ impl OwnUnits {
         Ok(stock)
     }
 
+    /// Like [`Self::stock`], but also asks the leader if the nearest node is slow or lacks the SKU.
+    pub(crate) async fn known_stock(
+        &self,
+        inventory: &dyn Inventory,
+        context: &CallContext,
+        sku: &Sku,
+    ) -> Result<Stock, ClientError> {
+        let first = self.stock(inventory, context, sku).await;
+        let is_known = matches!(&first, Ok(stock) if !stock.locations.is_empty());
+        if is_known || self.consistency() == Consistency::Linearizable {
+            return first;
+        }
+        let at_leader = inventory.stock(context, sku, Consistency::Linearizable, LEADER_TIMEOUT);
+        Ok(at_leader.await?.unwrap_or_else(|| Stock::none(sku.clone())))
+    }
+
     pub fn available(&self, stock: &Stock) -> u64 {
         stock.available() + self.held(&stock.sku)
     }

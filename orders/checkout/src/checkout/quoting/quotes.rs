@@ -53,6 +53,8 @@ pub enum NoQuote {
     NoRates,
     /// The quote hook waits for the postcode.
     NoPostcode,
+    /// The inventory does not say what is left on a gift card.
+    NoBalance,
 }
 
 impl From<PricingError> for NoQuote {
@@ -227,8 +229,8 @@ impl Quotes {
         // All at once, because each read can cross an ocean.
         let refused = &choice.refused;
         let (uses, balances, (customer, limits), backordered) = tokio::join!(
-            self.units(context, &limited, refused),
-            self.units(context, &cards, refused),
+            self.units(context, &limited, refused, false),
+            self.units(context, &cards, refused, !choice.is_preview),
             self.customer(
                 context,
                 (cart.id, choice.is_preview),
@@ -237,6 +239,10 @@ impl Quotes {
             ),
             self.backordered(context, cart),
         );
+        // The shopper would pay the card's money with another method.
+        if !choice.is_preview && cards.iter().any(|(id, _)| !balances.contains_key(id)) {
+            return Err(NoQuote::NoBalance);
+        }
         for discount in &mut input.discounts {
             discount.used_up = uses.get(&discount.id) == Some(&0);
         }
@@ -355,6 +361,7 @@ impl Quotes {
         context: &CallContext,
         counted: &[(Id, Sku)],
         refused: &[Shortage],
+        may_ask_leader: bool,
     ) -> BTreeMap<Id, u64> {
         let mut reads = Vec::new();
         for (id, sku) in counted {
@@ -362,8 +369,11 @@ impl Quotes {
                 if let Some(refused) = refused.iter().find(|refused| refused.sku == *sku) {
                     return Some((id.clone(), refused.available));
                 }
-                let stock = self.own.stock(&*self.inventory, context, sku).await.ok()?;
-                Some((id.clone(), self.own.available(&stock)))
+                let stock = match may_ask_leader {
+                    true => self.own.known_stock(&*self.inventory, context, sku).await,
+                    false => self.own.stock(&*self.inventory, context, sku).await,
+                };
+                Some((id.clone(), self.own.available(&stock.ok()?)))
             });
         }
         join_all(reads).await.into_iter().flatten().collect()

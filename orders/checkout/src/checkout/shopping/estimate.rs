@@ -69,6 +69,7 @@ impl Checkouts {
                 reason @ (NoQuote::Unavailable
                 | NoQuote::Invalid
                 | NoQuote::NoRates
+                | NoQuote::NoBalance
                 | NoQuote::Draft(_)),
             ) => Err(reason.into()),
         }
