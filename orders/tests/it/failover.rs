@@ -112,9 +112,15 @@ async fn another_region_asks_for_a_confirmation_and_its_refusal_is_final() {
         .json();
     assert!(is(&refusal, "price-changed"), "{refusal}");
 
-    // The first attempt has waited in the home region.
-    let first = regions.at_home.checkout(request);
-    first.header("asked-at", &asked_at).await.expect(503);
+    // The first attempt has waited in the home region. If that region's poll finds the failover during
+    // the attempt, it asks for a confirmation too, and the inventory gets no order to refuse.
+    until("the inventory to refuse the first attempt", async || {
+        let first = regions.at_home.checkout(request.clone());
+        let (status, problem) = first.header("asked-at", &asked_at).await.parts();
+        assert!(status == 503 || is(&problem, "price-changed"), "{problem}");
+        status == 503
+    })
+    .await;
     assert_eq!(regions.running.stock("LAMP").await.on_hand(), 100);
 
     let (status, order) = buy(&regions.away, &refusal["quote"]).await;
