@@ -242,14 +242,14 @@ pub(crate) fn run(nightly: bool, partition: Option<&str>) -> anyhow::Result<u8> 
         server.wait()?;
     }
     remove(Some(&folder));
-    for tail in &check.tails {
-        eprintln!("{tail}");
-    }
     for (name, time) in &check.times {
         eprintln!("{:>6} s  {name}", time.as_secs());
     }
     for step in &check.skipped {
         eprintln!("skipped: {step}");
+    }
+    for tail in &check.tails {
+        eprintln!("{tail}");
     }
     match check.failed.is_empty() {
         true if check.skipped.is_empty() => eprintln!("everything passed"),
