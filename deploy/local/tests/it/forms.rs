@@ -1,6 +1,6 @@
 //! The forms of the shop's pages, without JavaScript.
 
-use test_support::{Client, Reply, Request, Shopper, field};
+use test_support::{Client, Reply, Request, Shopper, field, until};
 
 pub(crate) const TYPED: [(&str, &str); 6] = [
     ("contact", "ada@example.com"),
@@ -32,6 +32,17 @@ pub(crate) fn with_session(shopper: &Shopper) -> Client {
 
 pub(crate) fn add_to_cart(browser: &Client, sku: &str, quantity: &str) -> Request {
     browser.form("/cart/add", [("sku", sku), ("quantity", quantity)])
+}
+
+/// Waits until a new setting shows as `text` in the checkout, and returns the page after that one. A
+/// page comes from several reads, and its earlier ones may have lacked the setting.
+pub(crate) async fn checkout_with(browser: &Client, typed: &[(&str, &str)], text: &str) -> String {
+    let page = async || browser.form("/checkout/update", typed).await.text;
+    until(&format!("{text:?} in the checkout"), async || {
+        page().await.contains(text)
+    })
+    .await;
+    page().await
 }
 
 /// Expects that a form was accepted, and returns where it leads.

@@ -8,7 +8,7 @@ use sha2::Sha256;
 use test_support::{Client, eventually, field, until};
 
 use crate::{
-    forms::{PRICED, add_to_cart, target_of, with_session},
+    forms::{PRICED, add_to_cart, checkout_with, target_of, with_session},
     mailbox::{mail_text, new_email},
     products::{is_for_sale, publish},
     running::Running,
@@ -68,11 +68,7 @@ async fn buy(browser: Client, skus: &[&str], ready: &str) -> Bought {
     }
     let contact = new_email();
     let typed = [&ADDRESS[..], &[("contact", &contact)]].concat();
-    let page = eventually(&format!("{ready:?} in the checkout"), async || {
-        let page = browser.form("/checkout/update", &typed).await.text;
-        page.contains(ready).then_some(page)
-    })
-    .await;
+    let page = checkout_with(&browser, &typed, ready).await;
     let mut chosen = vec![("shipping_method", field(&page, "shipping_method"))];
     if page.contains(TRANSFER) {
         chosen.push(("way_to_pay", "bank_transfer"));

@@ -2,10 +2,10 @@
 
 use deploy_api::ProcessKind;
 use serde_json::json;
-use test_support::{eventually, until};
+use test_support::until;
 
 use crate::{
-    forms::{assert_has, quote_fields, target_of, with_session},
+    forms::{assert_has, checkout_with, quote_fields, target_of, with_session},
     mailbox::{message, new_email},
     running::{Running, lamps},
     sign_in::sign_in_as,
@@ -46,12 +46,8 @@ async fn a_shopper_reads_names_as_typed_enters_a_code_in_the_checkout_and_saves_
     }
     let browser = with_session(&sign_in_as(&running, &new_email()).await);
     let lamp = [("sku", "CALM-names"), ("quantity", "1")];
-    browser.form("/cart/add", lamp).await;
-    let page = eventually("the method in the checkout", async || {
-        let page = browser.form("/checkout/update", TYPED).await.text;
-        page.contains(METHOD_AS_HTML).then_some(page)
-    })
-    .await;
+    browser.form("/cart/add", lamp).await.expect(303);
+    let page = checkout_with(&browser, &TYPED, METHOD_AS_HTML).await;
     assert_has(&page, &["Arrives in 1 business day<", "Buy now for $14.40"]);
 
     let with_code = [&TYPED[..], &[("code", "names20")]].concat();
@@ -75,7 +71,7 @@ async fn a_shopper_reads_names_as_typed_enters_a_code_in_the_checkout_and_saves_
     assert_has(&invoice, &["Shipping (DHL Päckchen &#60;XS&#62;)"]);
 
     // This browser has no cookie with what was typed.
-    browser.form("/cart/add", lamp).await;
+    browser.form("/cart/add", lamp).await.expect(303);
     until("the saved address in the next checkout", async || {
         let page = browser.get("/checkout").await.text;
         page.contains("value=\"Pikk 7\"")

@@ -1,9 +1,9 @@
 //! Shoppers pay without a payment provider, and staff record the money in the dashboard.
 
-use test_support::{Client, eventually, field};
+use test_support::{Client, field};
 
 use crate::{
-    forms::{PRICED, add_to_cart, target_of, with_session},
+    forms::{PRICED, add_to_cart, checkout_with, target_of, with_session},
     mailbox::{message, new_email},
     portugal::{ADDRESS, offer},
     running::{Running, lamps},
@@ -35,11 +35,7 @@ async fn buy(api: &Api, tag: &str, way: &str, method: &str) -> Bought {
     add_to_cart(&browser, &sku, "1").await;
     let contact = new_email();
     let typed = [&ADDRESS[..], &[("contact", &contact)]].concat();
-    let page = eventually("the checkout to offer the way to pay", async || {
-        let page = browser.form("/checkout/update", &typed).await.text;
-        page.contains("value=\"lisbon\"").then_some(page)
-    })
-    .await;
+    let page = checkout_with(&browser, &typed, "value=\"lisbon\"").await;
     assert!(!page.contains("value=\"online\""), "{page}");
     // First the place, because it decides how the shopper can pay.
     let place = [("shipping_method", method), ("way_to_pay", "")];
@@ -96,11 +92,7 @@ async fn a_shopper_sees_a_fee_before_it_counts() {
     let browser = with_session(&api.register().await);
     add_to_cart(&browser, "CALM-fee", "1").await;
     let typed = [&ADDRESS[..], &[("contact", "ada@example.org")]].concat();
-    let page = eventually("the ways to pay", async || {
-        let page = browser.form("/checkout/update", &typed).await.text;
-        page.contains("value=\"invoice\"").then_some(page)
-    })
-    .await;
+    let page = checkout_with(&browser, &typed, "value=\"invoice\"").await;
     let buy = async |page: &str, way: &str| {
         let seen = PRICED.map(|name| (name, field(page, name)));
         let chosen = [("shipping_method", "standard"), ("way_to_pay", way)];
