@@ -7,10 +7,11 @@ use std::{
     time::Duration,
 };
 
+use deploy_api::{ProcessKind, Topology};
 use local_servers::free_port;
 use serde_json::Value;
 use tempfile::NamedTempFile;
-use test_support::{TestServer, eventually_within, saw};
+use test_support::{TestServer, eventually_within, saw, settle};
 use time::OffsetDateTime;
 
 use crate::{
@@ -26,6 +27,9 @@ const DAY_S: i64 = 24 * 60 * 60;
 /// Several rounds of the upkeep.
 const CATCHES_UP: Duration = Duration::from_secs(180);
 
+/// libfaketime reads its file again when the last read is more than one whole second old.
+const CLOCKS_FOLLOW: Duration = Duration::from_secs(2);
+
 struct Shop {
     user: User,
     clock: NamedTempFile,
@@ -38,6 +42,17 @@ impl Shop {
         fs::write(&next, format!("+{day}d\n")).unwrap();
         fs::set_permissions(&next, Permissions::from_mode(0o644)).unwrap();
         next.persist(self.clock.path()).unwrap();
+    }
+
+    /// Moves the clock while no restock is under way, and waits until all processes have the new time.
+    /// The inventory would take a restock with the former time for one that has waited over 47 hours.
+    async fn skip_to(&self, day: i64) {
+        let topology = Topology::read(&self.user.file("deploy/default/topology.json")).unwrap();
+        let processes = topology.processes.into_iter();
+        let orders = processes.filter(|process| process.kind == ProcessKind::Orders);
+        settle(orders.map(|process| process.admin.unwrap())).await;
+        self.move_to(day);
+        tokio::time::sleep(CLOCKS_FOLLOW).await;
     }
 
     fn run(&self, line: &str) -> Output {
@@ -102,7 +117,7 @@ async fn a_shop_sells_after_a_year_alone_and_after_two_years_switched_off() {
 
     start_on(0);
     for day in (0..=6).map(|step| step * STEP_DAYS) {
-        shop.move_to(day);
+        shop.skip_to(day).await;
         shop.works_on(day).await;
     }
     shop.comes_to("chaos audit", |output| output.status.success())
