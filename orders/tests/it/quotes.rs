@@ -236,7 +236,7 @@ async fn a_quote_never_leaves_out_a_gift_card_whose_balance_is_unreadable() {
     let card = json!({"balance": {"amount": 500, "currency": "USD"}});
     let card = as_owner(&orders).command("gift-cards", card).await;
     let sku = format!("giftcard:{}", card["id"].as_str().unwrap());
-    running.until_for_sale(&sku).await;
+    assert_eq!(running.stock(&sku).await.on_hand(), 500);
     let shopper = new_guest(&orders);
     shopper.fill(&[("LAMP", 1)]).await;
     with_code(&shopper, card["code"].as_str().unwrap()).await;
@@ -279,10 +279,9 @@ async fn two_orders_never_spend_the_same_money_of_a_gift_card() {
     let mut quotes = Vec::new();
     for shopper in &shoppers {
         with_code(shopper, card["code"].as_str().unwrap()).await;
-        let quote = eventually("the balance", async || {
-            Some(quote(shopper, GERMANY).await).filter(|quote| quote["to_pay"]["amount"] == 0)
-        });
-        quotes.push(quote.await);
+        let quote = quote(shopper, GERMANY).await;
+        assert_eq!(quote["to_pay"]["amount"], 0, "{quote}");
+        quotes.push(quote);
     }
     assert_eq!(buy(&shoppers[0], &quotes[0]).await.0, 201);
     let (status, problem) = buy(&shoppers[1], &quotes[1]).await;

@@ -1,6 +1,6 @@
 //! Staff issue and block gift cards, and look at their balance: `/admin/v1/gift-cards`.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
@@ -19,10 +19,14 @@ use storefront_service::{
 };
 use storefront_token::Permission;
 use storefront_types::{Currency, IdempotencyKey, Message, Money, Page, Problem, ProblemType};
+use tokio::time::timeout;
 use utoipa::{IntoParams, ToSchema};
 
 use super::{gift_card_totals::balance, levels::HistoryQuery};
 use crate::{app::App, history::StockMovement};
+
+/// Longest wait of a request for a new card's balance. After it, a job gives the card its balance.
+const ACTIVATION_TIMEOUT: Duration = Duration::from_secs(2);
 
 #[derive(Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -75,7 +79,7 @@ pub(super) struct CardQuery {
     cursor: Option<String>,
 }
 
-/// Issues a gift card. It works after a second or two. A repeated request returns the same card.
+/// Issues a gift card. It works at once, unless the inventory is down. A repeated request returns the same card.
 #[utoipa::path(post, path = "/admin/v1/gift-cards", request_body = NewGiftCard, extensions(("x-permission" = json!("gift-cards"))),
     params(("Idempotency-Key" = inline(IdempotencyKey), Header)),
     responses((status = 201, body = IssuedGiftCard), (status = 400, body = Problem, content_type = "application/problem+json"),
@@ -99,6 +103,15 @@ pub(crate) async fn issue(
         let detail = messages::gift_card_key_reused();
         ProblemResponse::from(Problem::new(ProblemType::IdempotencyKeyReused).detail(detail))
     })?;
+    // A quote takes a card that the inventory does not know for an empty one.
+    let balances = Balances {
+        sql: &app.sql,
+        inventory: &app.inventory,
+    };
+    let activated = timeout(ACTIVATION_TIMEOUT, balances.activate(id.as_str())).await;
+    if let Err(error) = activated.unwrap_or_else(|late| Err(late.into())) {
+        tracing::warn!(%error, "a new gift card gets its balance later");
+    }
     Ok(private(
         StatusCode::CREATED,
         &IssuedGiftCard { id, code, balance },
