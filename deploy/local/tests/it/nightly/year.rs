@@ -11,8 +11,8 @@ use deploy_api::{ProcessKind, Topology};
 use local_servers::free_port;
 use serde_json::Value;
 use tempfile::NamedTempFile;
-use test_support::{TestServer, eventually_within, saw, settle};
-use time::OffsetDateTime;
+use test_support::{Client, TestServer, eventually_within, saw, settle, until};
+use time::{OffsetDateTime, format_description::well_known::Rfc2822};
 
 use crate::{
     faketime,
@@ -26,9 +26,6 @@ const DAY_S: i64 = 24 * 60 * 60;
 
 /// Several rounds of the upkeep.
 const CATCHES_UP: Duration = Duration::from_secs(180);
-
-/// libfaketime reads its file again when the last read is more than one whole second old.
-const CLOCKS_FOLLOW: Duration = Duration::from_secs(2);
 
 struct Shop {
     user: User,
@@ -44,15 +41,24 @@ impl Shop {
         next.persist(self.clock.path()).unwrap();
     }
 
-    /// Moves the clock while no restock is under way, and waits until all processes have the new time.
+    /// Moves the clock while no restock is under way, and waits until `orders` has the new time.
     /// The inventory would take a restock with the former time for one that has waited over 47 hours.
     async fn skip_to(&self, day: i64) {
         let topology = Topology::read(&self.user.file("deploy/default/topology.json")).unwrap();
         let processes = topology.processes.into_iter();
         let orders = processes.filter(|process| process.kind == ProcessKind::Orders);
-        settle(orders.map(|process| process.admin.unwrap())).await;
+        let ports = Vec::from_iter(orders.map(|process| process.admin.unwrap()));
+        settle(&ports).await;
+        let moved = OffsetDateTime::now_utc().unix_timestamp() + day * DAY_S;
         self.move_to(day);
-        tokio::time::sleep(CLOCKS_FOLLOW).await;
+        for port in &ports {
+            until("the clock of orders to follow", async || {
+                let reply = Client::new(port).get("/metrics").await;
+                let date = reply.headers["date"].to_str().unwrap();
+                saw(OffsetDateTime::parse(date, &Rfc2822).unwrap()).unix_timestamp() >= moved
+            })
+            .await;
+        }
     }
 
     fn run(&self, line: &str) -> Output {
