@@ -11,7 +11,7 @@ mod tests;
 
 use std::collections::BTreeMap;
 
-use orders_api::{MAX_CART_CODES, MAX_CART_LINES};
+use orders_api::{MAX_CART_CODES, MAX_CART_LINES, MAX_LINE_QUANTITY};
 use orders_records::EnteredCard;
 use serde::{Deserialize, Serialize};
 use storefront_types::{OrderId, Sku};
@@ -108,6 +108,12 @@ impl CartRecord {
         self.timestamps.values().max().copied().unwrap_or(0)
     }
 
+    /// Returns whether this record knows all that `older` contains. A sale or a new cart changes the id.
+    pub(super) fn has_changes_of(&self, older: &Self) -> bool {
+        let mut registers = older.registers().into_keys();
+        registers.all(|register| self.timestamp(register) >= older.timestamp(register))
+    }
+
     /// Returns whether this record differs from `written` only by the store that it came from.
     pub(super) fn is_copy_of(&self, written: &Self) -> bool {
         *self
@@ -184,8 +190,8 @@ impl CartRecord {
         if !follows(lead.id, other.id) && (other.is_undecided() || may_lack_checkout) {
             merged.park(other);
         }
-        // An empty copy does not lead, but may know that the cart was sold.
-        if let Some(order) = merged.order_of(merged.id) {
+        // An empty copy does not lead, but may have taken out a sale. One with the same id has not.
+        if let Some(order) = merged.order_of(merged.id).filter(|_| other.id != lead.id) {
             merged.id = successor(order);
         }
         merged.emptied = self
@@ -270,8 +276,27 @@ impl CartRecord {
         let mut parked = self.parked.remove(at);
         let since = self.timestamp(Register::of_parked(&parked));
         let is_unchanged = |line: &CartLine| self.timestamp(Register::of_line(line)) <= since;
-        parked.lines.retain(is_unchanged);
+        if since != TOUCHED {
+            parked.lines.retain(is_unchanged);
+        }
         Some(parked)
+    }
+
+    /// Unlike a new quantity, added units must not replace a parked line. So that line gets them too,
+    /// and the join takes the larger of both.
+    pub(super) fn add_to_parked(&mut self, sku: &Sku, quantity: u32) {
+        let has_sku = |parked: &&ParkedCart| parked.lines.iter().any(|line| line.sku == *sku);
+        let ids = self.parked.iter().filter(has_sku).map(|parked| parked.id);
+        for id in Vec::from_iter(ids) {
+            let Some(mut parked) = self.unpark(id) else {
+                continue;
+            };
+            for line in parked.lines.iter_mut().filter(|line| line.sku == *sku) {
+                line.quantity = (line.quantity + quantity).min(MAX_LINE_QUANTITY);
+            }
+            self.touch(Register::of_parked(&parked));
+            self.parked.push(parked);
+        }
     }
 
     /// A checkout may have bought `other` under its own id, so its lines wait for the inventory.

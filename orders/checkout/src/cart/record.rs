@@ -300,6 +300,7 @@ impl CartRecord {
             self.seen_at_ms = Some(now.ms);
         }
         line::add(&mut self.lines, quote, quantity)?;
+        self.add_to_parked(&quote.sku, quantity);
         self.changed();
         Ok(())
     }

@@ -136,7 +136,7 @@ impl Carts {
         };
         // After a loss, only the backup may have the lines of an earlier attempt.
         let is_outdated = |backup: &mut Box<CartRecord>| {
-            backup.id == guest.id && self.redis.lost_data_at() < backup.changed_at_ms()
+            guest.has_changes_of(backup) && self.redis.lost_data_at() < backup.changed_at_ms()
         };
         let outdated = row
             .as_mut()
@@ -154,10 +154,15 @@ impl Carts {
         let adopt = async |owner: &Owner, row: &Option<CartRecord>, is_changed: bool| {
             if !self.is_away(owner)
                 && let Ok(live) = self.redis.read(owner.shopper).await
-                && (is_changed
-                    || live
-                        .as_ref()
-                        .is_none_or(|live| self.is_in_doubt(&live.record)))
+                && match &live {
+                    Some(live) => is_changed || self.is_in_doubt(&live.record),
+                    // A later version may have been saved and evicted since the rows were read. The
+                    // account's next save merges it, but the guest's cart moves only once.
+                    None if owner == guest && row.is_some() => {
+                        self.sync(owner.shopper, None).await.is_err()
+                    }
+                    None => true,
+                }
             {
                 self.sync_with(owner.shopper, live.as_ref(), row.clone(), read_at_ms)
                     .await;

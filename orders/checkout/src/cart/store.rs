@@ -329,7 +329,7 @@ impl Carts {
     }
 
     /// Brings the changes of PostgreSQL's row into Redis. `None` if another write came in between.
-    async fn sync(
+    pub(super) async fn sync(
         &self,
         shopper: ShopperId,
         live: Option<&LiveCart>,
@@ -456,7 +456,11 @@ impl Carts {
                 return Ok((loaded.record, done.1));
             }
             let mut record = loaded.record.clone();
-            let result = change(&mut record)?;
+            let result = change(&mut record).map_err(|refusal| match unknown {
+                // A refusal promises that nothing has changed, but Redis may still apply that write.
+                Some(_) => CartError::Unavailable("Redis has not confirmed a change".to_owned()),
+                None => refusal.into(),
+            })?;
             let (write, record) = self.store(owner, &loaded, record).await?;
             tried = Some((write, record, result));
         }

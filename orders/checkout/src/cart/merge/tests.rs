@@ -103,6 +103,15 @@ fn a_sale_elsewhere_takes_only_its_own_lines() {
 }
 
 #[test]
+fn a_cart_that_has_only_heard_of_its_sale_stays_undecided() {
+    let row = lamp_and_sofa();
+    let home = changed(&row, 3, |cart| cart.learn_checkouts(&sold(&row, 3)));
+    let merged = home.merge(&row);
+    assert_eq!(merged.id, row.id);
+    assert!(merged.is_undecided());
+}
+
+#[test]
 fn a_second_cart_gets_the_lines_of_the_first_unless_they_may_be_sold() {
     let first = lamp_and_sofa();
     let second = set(&CartRecord::default(), 3, "cup", 1);
