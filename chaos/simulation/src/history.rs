@@ -16,6 +16,7 @@ pub(crate) enum Limit {
     /// "Unsaved changes": a fault can destroy a change before it is saved.
     UnsavedChange,
     /// "Older copies": a region that lacks PostgreSQL, or has not heard of a failover, uses its own copy.
+    /// After the merge, lines that may be sold wait for the inventory.
     OlderCopy,
 }
 
@@ -42,6 +43,8 @@ pub(crate) struct Quoted {
     pub(crate) id: String,
     pub(crate) terms: Terms,
     pub(crate) at_ms: u64,
+    /// The quote of a refusal has the prices that the cart showed last, which can be older.
+    pub(crate) has_catalog_prices: bool,
     /// [`History::changes`] at that time.
     pub(crate) changes: usize,
 }

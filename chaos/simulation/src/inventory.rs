@@ -177,6 +177,7 @@ impl Inventory for Connection<Ledger> {
             CheckoutIntent::Close { ttl_ms, keeps_hold } => Intent::Close { ttl_ms, keeps_hold },
             _ => Intent::Refuse,
         };
+        let is_close = matches!(intent, Intent::Close { .. });
         let command = ledger::Command::Checkout(Box::new(ledger::Checkout {
             cart: checkout.cart,
             names: checkout.names,
@@ -186,7 +187,13 @@ impl Inventory for Connection<Ledger> {
             over: checkout.over,
             intent,
         }));
-        Ok(*self.submit(context, command).await?.checkout.unwrap())
+        let outcome = self.submit(context, command).await;
+        if is_close && outcome.is_err() {
+            let world = &self.process.world;
+            let mut closes = world.unanswered_closes.lock().unwrap();
+            closes.push((world.elapsed(), OrderId::new(checkout.cart.uuid())));
+        }
+        Ok(*outcome?.checkout.unwrap())
     }
 
     async fn look_up_checkout(

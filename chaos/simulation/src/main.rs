@@ -28,9 +28,10 @@ mod shopper;
 mod verdict;
 mod world;
 
-use std::{collections::BTreeMap, process::ExitCode};
+use std::{collections::BTreeMap, panic::catch_unwind, process::ExitCode};
 
 use clap::Parser;
+use storefront_allocator as _;
 
 /// Checks the guarantees of a sale under seeded faults
 #[derive(Parser)]
@@ -49,7 +50,11 @@ fn main() -> ExitCode {
     let mut orders = 0;
     let mut limits = BTreeMap::new();
     for seed in seed..seed + seeds {
-        let report = run::run(seed);
+        let Ok(report) = catch_unwind(|| run::run(seed)) else {
+            println!("seed {seed}: the run has panicked");
+            failed += 1;
+            continue;
+        };
         if seeds == 1 {
             println!("{}", report.trace.join("\n"));
         }

@@ -7,7 +7,8 @@ use std::{sync::Arc, time::Duration};
 use futures_util::FutureExt;
 use orders_api::{Cart, CheckoutRequest};
 use orders_checkout::{
-    Bought, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin, WantedCurrency, respond,
+    Bought, CartError, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin, WantedCurrency,
+    respond,
 };
 use serde_json::json;
 use storefront_token::Claims;
@@ -123,21 +124,23 @@ fn down(store: Store, from: u64, to: u64) -> Fault {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_request_buys_the_cart_that_it_names_after_another_region_has_shown_none() {
-    let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 0, 60_000)]);
-    let cart = guest.add(0, "sofa").await;
-    let (mut far, owner) = guest.at(2);
-    let shown = far.current(&owner, WantedCurrency::AsItIs).await.unwrap();
-    assert_eq!(far.show(&owner, &shown).await.id, None);
-    let request = CheckoutRequest {
-        cart_id: cart.id,
-        ..by_card()
-    };
-    let (home, owner) = guest.at(0);
-    let bought = home.run(&owner, None, request).await;
-    let (Bought::Placed(order) | Bought::Accepted(order)) = bought.unwrap();
-    assert_eq!(Some(order.id), cart.id);
-    assert_eq!(order.lines[0].sku.as_str(), "sofa");
+async fn a_request_buys_the_last_shown_cart_after_another_region_has_shown_none() {
+    for key in [None, "k".parse().ok()] {
+        let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 0, 60_000)]);
+        let cart = guest.add(0, "sofa").await;
+        let (mut far, owner) = guest.at(2);
+        let shown = far.current(&owner, WantedCurrency::AsItIs).await.unwrap();
+        assert_eq!(far.show(&owner, &shown).await.id, None);
+        let request = CheckoutRequest {
+            cart_id: cart.id.filter(|_| key.is_none()),
+            ..by_card()
+        };
+        let (home, owner) = guest.at(0);
+        let bought = home.run(&owner, key, request).await;
+        let (Bought::Placed(order) | Bought::Accepted(order)) = bought.unwrap();
+        assert_eq!(Some(order.id), cart.id);
+        assert_eq!(order.lines[0].sku.as_str(), "sofa");
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -434,6 +437,32 @@ async fn the_backup_of_a_sold_cart_takes_nothing_from_the_account() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn an_evicted_account_gets_nothing_from_the_backup_of_a_cart_that_the_guest_has_left() {
+    for is_bought in [true, false] {
+        let shop = steady_shop().await;
+        let account = with_cart(&shop, "lamp").await;
+        let guest = with_cart(&shop, "cup").await;
+        // The result does not reach the home region.
+        prepare_join(&guest, &account).await;
+        if is_bought {
+            guest.buy(0).await;
+        } else {
+            let (mut checkouts, owner) = guest.at(0);
+            let cup = Sku::parse("cup").unwrap();
+            checkouts.update(&owner, &cup, 0).await.unwrap();
+        }
+        guest.add(0, "sofa").await;
+        let redis = &shop.redis[Region::Home as usize];
+        redis.lock().unwrap().evict(|_| true);
+        let (checkouts, owner) = account.at(0);
+        let joined = checkouts.take_over(&guest.at(0).1, &owner, None).await;
+        joined.unwrap();
+        let cart = account.add(0, "lamp").await;
+        assert_eq!(units(&cart), [("lamp", 2), ("sofa", 1)], "{is_bought}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn the_edge_retries_no_abandoned_checkout_on_a_changed_cart() {
     let paused = |instance| Fault {
         kind: Kind::Paused(instance),
@@ -471,4 +500,67 @@ async fn the_edge_retries_no_abandoned_checkout_on_a_changed_cart() {
         orders.values().all(|order| order.units().len() == 1),
         "{orders:?}"
     );
+}
+
+fn units(cart: &Cart) -> Vec<(&str, u32)> {
+    let lines = cart.lines.iter();
+    let mut units = Vec::from_iter(lines.map(|line| (line.sku.as_str(), line.quantity)));
+    units.sort_unstable();
+    units
+}
+
+#[tokio::test(start_paused = true)]
+async fn lines_that_a_merge_has_parked_wait_for_the_inventory_and_keep_later_additions() {
+    for has_leader in [true, false] {
+        let mut faults = vec![down(Store::Postgres(Region::Other), 3_000, 6_000)];
+        faults.extend((!has_leader).then_some(down(Store::Inventory, 3_000, 12_000)));
+        let guest = Guest::facing(faults);
+        guest.add(0, "lamp").await;
+        guest.add(0, "sofa").await;
+        guest.shop.world.wait_until(4_000).await;
+        guest.add(2, "cup").await;
+        guest.shop.world.wait_until(9_000).await;
+        let shown = guest.add(2, "lamp").await;
+        assert_eq!(units(&shown).contains(&("sofa", 1)), has_leader);
+        guest.shop.world.wait_until(15_000).await;
+        let cart = guest.add(2, "lamp").await;
+        assert_eq!(units(&cart), [("cup", 1), ("lamp", 3), ("sofa", 1)]);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_sign_in_keeps_a_change_that_is_saved_and_evicted_after_it_has_read_the_rows() {
+    let shop = steady_shop().await;
+    let account = with_cart(&shop, "lamp").await;
+    let guest = with_cart(&shop, "cup").await;
+    guest.add(0, "sofa").await;
+    let prepared = prepare_join(&guest, &account).await;
+    sleep(Duration::from_millis(600)).await;
+    let redis = &shop.redis[Region::Home as usize];
+    redis.lock().unwrap().evict(|_| true);
+    join(&guest, &account, prepared).await;
+    let cart = account.add(0, "lamp").await;
+    assert_eq!(units(&cart), [("cup", 1), ("lamp", 2), ("sofa", 1)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_change_that_a_stalled_redis_may_still_apply_is_not_refused() {
+    let guest = Guest::facing(vec![Fault {
+        kind: Kind::Stalled(Store::Redis(Region::Home)),
+        from: 15_110,
+        to: 18_000,
+    }]);
+    guest.shop.world.wait_until(15_100).await;
+    guest.add(0, "cup").await;
+    guest.shop.world.wait_until(15_120).await;
+    let (mut checkouts, owner) = guest.at(0);
+    let answer = checkouts
+        .update(&owner, &Sku::parse("cup").unwrap(), 3)
+        .await;
+    assert!(
+        matches!(answer, Err(CartError::Unavailable(_))),
+        "{answer:?}"
+    );
+    guest.shop.world.wait_until(30_000).await;
+    assert_eq!(units(&guest.add(0, "cup").await), [("cup", 4)]);
 }

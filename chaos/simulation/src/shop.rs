@@ -202,7 +202,10 @@ impl Shop {
     /// acknowledges what the inventory has sold, and captures its payments.
     pub(crate) async fn recover(&self) {
         let is_open = |id: &OrderId| {
-            self.accounts.lock().unwrap()[id].state == PaymentState::Authorised
+            // The provider can forget a payment during the pass.
+            let accounts = self.accounts.lock().unwrap();
+            let payment = accounts.get(id);
+            payment.is_some_and(|payment| payment.state == PaymentState::Authorised)
                 && !self.tables.lock().unwrap().orders.contains_key(id)
         };
         let payments: Vec<OrderId> = self.accounts.lock().unwrap().keys().copied().collect();

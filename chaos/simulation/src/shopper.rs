@@ -46,6 +46,8 @@ pub(crate) struct Shopper {
     seen: Option<Cart>,
     /// The last view of each cart. A tab keeps it when another region shows no cart.
     views: BTreeMap<OrderId, Cart>,
+    /// The cart of the last view, not counting a look at another region that has none.
+    last_cart: Option<OrderId>,
     /// Why the shop may have shown another cart last.
     doubt: Option<Limit>,
     has_codes: bool,
@@ -106,6 +108,7 @@ impl Shopper {
             account: None,
             seen: None,
             views: BTreeMap::new(),
+            last_cart: None,
             doubt: None,
             has_codes: false,
             buys_at: None,
@@ -228,6 +231,14 @@ impl Shopper {
         }
     }
 
+    /// Returns whether a request has not learned if an older cart of this shopper is sold.
+    fn may_hide_lines(&self, began: u64) -> bool {
+        let closes = self.shop.world.unanswered_closes.lock().unwrap();
+        closes
+            .iter()
+            .any(|(at, cart)| *at >= began && self.views.contains_key(cart))
+    }
+
     /// Returns whether a fault may hit what the home region has just stored.
     fn is_at_risk(&self, began: u64) -> bool {
         let world = &self.shop.world;
@@ -284,11 +295,11 @@ impl Shopper {
             Ok(Response {
                 body: Some(cart), ..
             }) => {
-                let unjudged = self
-                    .may_be_older_copy(began)
+                let unjudged = (self.may_be_older_copy(began) || self.may_hide_lines(began))
                     .then_some((Limit::OlderCopy, Vec::new()));
                 self.note(Some(Step::Saw(units(&cart))), unjudged);
                 self.views.extend(cart.id.map(|id| (id, cart.clone())));
+                self.last_cart = cart.id;
                 self.seen = Some(cart);
             }
             Ok(response) if response.status.is_client_error() => {}
@@ -308,7 +319,10 @@ impl Shopper {
             )
         });
         let response = self.request(Repeat::UntilSuccess, handler).await;
+        let is_away = matches!(&response, Ok(response) if response.region == Region::Other);
+        let before = self.last_cart.filter(|_| is_away);
         self.note_view("look", began, response);
+        self.last_cart = self.last_cart.or(before);
     }
 
     async fn change(&mut self, name: &str, edit: Edit) {

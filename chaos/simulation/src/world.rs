@@ -10,6 +10,7 @@ use inventory_raft::ledger::Inventory;
 use orders_checkout::Clock;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
+use storefront_types::OrderId;
 use tokio::time::{Instant, sleep};
 use uuid::{Builder, Uuid};
 
@@ -45,6 +46,8 @@ pub(crate) struct World {
     /// Each state of the ledger, with its time. A lagging node reads from it.
     pub(crate) ledgers: Mutex<Vec<(u64, Inventory)>>,
     pub(crate) effects: Mutex<Vec<Effect>>,
+    /// When the close of a cart got no answer from the inventory.
+    pub(crate) unanswered_closes: Mutex<Vec<(u64, OrderId)>>,
 }
 
 impl World {
@@ -76,6 +79,7 @@ impl World {
             trace: Mutex::default(),
             ledgers: Mutex::default(),
             effects: Mutex::default(),
+            unanswered_closes: Mutex::default(),
         }
     }
 

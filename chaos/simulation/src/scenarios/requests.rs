@@ -120,6 +120,29 @@ async fn other_terms_than_those_of_the_order_come_too_late() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn the_quote_of_a_refusal_keeps_an_old_price_until_the_next_quote() {
+    for is_replaced in [false, true] {
+        let shop = Shop::with_payments(&Arc::new(World::calm()), true);
+        let shopper = with_cart(&shop, "lamp").await;
+        let outdated = on_page(&shopper.quote(None).await);
+        // The lamp gets dearer.
+        shop.world.wait_until(15_000).await;
+        shopper.add(0, "cup").await;
+        let Err(NotBought::PriceChanged { quote, .. }) = shopper.send("k", outdated).await else {
+            panic!("the cart has changed");
+        };
+        if is_replaced {
+            assert_ne!(shopper.quote(None).await.cost.total, quote.cost.total);
+        }
+        match shopper.send("l", on_page(&quote)).await {
+            Err(NotBought::PriceChanged { .. }) if is_replaced => {}
+            Err(NotBought::ActionNeeded(_)) if !is_replaced => {}
+            other => panic!("replaced: {is_replaced}, {other:?}"),
+        }
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn no_old_or_refused_request_ends_a_payment() {
     let shopper = with_cup().await;
     let old = on_page(&shopper.quote(None).await);

@@ -128,6 +128,9 @@ impl Shopper {
                 ..Terms::default()
             },
             at_ms,
+            has_catalog_prices: quote.lines.iter().all(|line| {
+                line.unit_price == merchant::price(&self.shop.world, &line.sku).unit_price
+            }),
             changes: self.history.changes,
         };
         self.quotes.push(quoted.clone());
@@ -241,7 +244,7 @@ impl Shopper {
         let world = self.shop.world.clone();
         let named = self.history.requests[nth].body.cart_id;
         let seen = self.seen.take().and_then(|last| {
-            let of_tab = named.filter(|_| last.id.is_none());
+            let of_tab = named.or(self.last_cart).filter(|_| last.id.is_none());
             let cart = of_tab.and_then(|id| self.views.get(&id)).unwrap_or(&last);
             Some(Terms {
                 lines: units(cart),
@@ -342,7 +345,9 @@ impl Shopper {
         };
         let is_calm = world.loss == 0 && world.faults.during(0, world.elapsed()).next().is_none();
         let is_valid = |quote: &Quoted| {
+            let is_locked = self.quotes.last().is_some_and(|last| last.id == quote.id);
             is_calm
+                && (quote.has_catalog_prices || is_locked)
                 && self.doubt.is_none()
                 && !self.has_codes
                 && quote.changes == self.history.changes
