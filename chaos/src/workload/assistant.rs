@@ -3,13 +3,13 @@
 use anyhow::Context;
 use deploy_api::{ProcessKind, Topology, assistant::PROFILE};
 use orders_api::{PlatformKey, StoredAssistants, paths::admin};
-use reqwest::{Client, Method, RequestBuilder, Response, StatusCode, redirect::Policy};
+use reqwest::{Client, Method, RequestBuilder, Response, StatusCode};
 use serde_json::{Value, json};
 use storefront_types::Sku;
 use uuid::Uuid;
 
 use super::{
-    shopper::{SESSION_TOKEN, ShopperError, TIMEOUT},
+    shopper::{SESSION_TOKEN, ShopperError, TIMEOUT, edge_client},
     staff::Staff,
 };
 
@@ -76,7 +76,7 @@ impl Assistant {
             "only the launcher's edges know the test assistant"
         );
         let staff = Staff::of(topology, ProcessKind::Orders)?;
-        let http = Client::builder().redirect(Policy::none()).build()?;
+        let http = edge_client().build()?;
         let patch = json!({"is_on": true, "platforms": {NAME: {"profile": PROFILE}}});
         let before = change_settings(&staff, &patch).await?;
         let path = admin::PLATFORM_KEY.replace("{name}", NAME);

@@ -32,6 +32,7 @@ use super::{
     lookup, node_reads,
     sale::Sale,
     shop::Shop,
+    shopper::edge_client,
     stockroom::Stockroom,
     test_products,
     visit::visit,
@@ -265,11 +266,7 @@ async fn open_shop(
         !edges.is_empty(),
         "the topology has no edge, so shoppers cannot connect"
     );
-    let http = reqwest::Client::builder()
-        .pool_max_idle_per_host(MOST_VISITS)
-        .pool_idle_timeout(storefront_tls::POOL_IDLE_TIMEOUT)
-        .redirect(reqwest::redirect::Policy::none())
-        .build()?;
+    let http = edge_client().pool_max_idle_per_host(MOST_VISITS).build()?;
     // A shop of an older version knows neither links nor assistants.
     let assistant = Assistant::admit(topology).await.inspect_err(|error| {
         eprintln!("No shopper comes through a link or an assistant: {error:#}");

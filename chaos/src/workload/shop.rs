@@ -17,7 +17,6 @@ const MAX_QUEUED_ORDERS: usize = 16;
 
 #[derive(Debug)]
 pub(super) struct Shop {
-    /// Follows no redirect, because a redirect is the answer to a form.
     pub(super) http: reqwest::Client,
     /// `host:port` and region.
     pub(super) edges: Vec<(String, String)>,

@@ -15,6 +15,10 @@ use uuid::Uuid;
 /// Request timeout. An edge gives up earlier.
 pub(super) const TIMEOUT: Duration = Duration::from_secs(20);
 
+/// A browser tries the next address of a name if one drops its packets, as that of a lost region can.
+/// This leaves time for one lost packet between two continents.
+const CONNECT_TIMEOUT: Duration = Duration::from_millis(1_500);
+
 /// Request timeout of a checkout. An edge keeps it in the waiting line for up to 15 s, and then
 /// processes it for up to 15 s.
 pub(super) const CHECKOUT_TIMEOUT: Duration = Duration::from_secs(35);
@@ -24,6 +28,14 @@ pub(super) const LONGEST_LINE: Duration = Duration::from_secs(60);
 
 /// The header in which a client without cookies receives its session.
 pub(super) const SESSION_TOKEN: &str = "session-token";
+
+/// Follows no redirect, because a redirect is the answer to a form.
+pub(super) fn edge_client() -> reqwest::ClientBuilder {
+    reqwest::Client::builder()
+        .connect_timeout(CONNECT_TIMEOUT)
+        .pool_idle_timeout(storefront_tls::POOL_IDLE_TIMEOUT)
+        .redirect(reqwest::redirect::Policy::none())
+}
 
 /// The result of a checkout, as the shopper knows it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -336,7 +348,7 @@ impl Shopper {
 mod tests {
     use tokio::{
         io::{AsyncReadExt, AsyncWriteExt},
-        net::TcpListener,
+        net::{TcpListener, TcpSocket, TcpStream},
     };
 
     use super::*;
@@ -357,6 +369,24 @@ mod tests {
         );
         stream.write_all((head + &body).as_bytes()).await.unwrap();
         String::from_utf8(request).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_shopper_gives_up_an_edge_that_drops_packets_before_the_request_times_out() {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.bind(([127, 0, 0, 1], 0).into()).unwrap();
+        let listener = socket.listen(0).unwrap();
+        let edge = listener.local_addr().unwrap();
+        // Linux drops further attempts while the backlog is full.
+        let _waiting = TcpStream::connect(edge).await.unwrap();
+        let http = edge_client().build().unwrap();
+        let error = Shopper::register(http, &edge.to_string())
+            .await
+            .unwrap_err();
+        assert!(
+            matches!(&error, ShopperError::NoAnswer { source, .. } if source.is_connect()),
+            "{error:?}"
+        );
     }
 
     #[tokio::test]
