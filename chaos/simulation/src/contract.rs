@@ -40,6 +40,7 @@ async fn check_cache(cache: &dyn CartCache) {
     let read = async || cache.read(SHOPPER).await.unwrap();
     let unsaved = async || cache.unsaved(10).await.unwrap();
     assert!(cache.uptime_s().await.unwrap().is_some());
+    assert!(!cache.has_evicted().await.unwrap());
     assert_eq!(read().await, None);
     assert!(!write(1, None, 2, None).await);
     assert!(write(0, None, 1, None).await);

@@ -311,7 +311,9 @@ async fn the_home_region_moves_a_cart_to_an_account_without_a_crossing() {
             });
             let (cart, crossings) = signed_in.await;
             let case = format!("{of_guest} and {of_account}, evicted: {is_evicted}");
-            assert_eq!(crossings, 0, "{case}");
+            // A Redis that has evicted a cart cannot show that the guest has none.
+            let is_unknown = is_evicted && (of_guest, of_account) == (0, 1);
+            assert_eq!(crossings, u64::from(is_unknown), "{case}");
             assert_eq!(cart.lines.is_empty(), of_guest + of_account == 0, "{case}");
             if !cart.lines.is_empty() && (of_guest > 0 || !is_evicted) {
                 assert_eq!(account.open_checkout(None).await.1, 0, "{case}");

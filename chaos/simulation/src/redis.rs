@@ -26,6 +26,7 @@ pub(crate) struct Data {
 pub(crate) struct Redis {
     pub(crate) data: Data,
     started_at: u64,
+    has_evicted: bool,
 }
 
 impl Redis {
@@ -33,12 +34,15 @@ impl Redis {
     pub(crate) fn restart(&mut self, data: Data, now: u64) {
         self.data = data;
         self.started_at = now;
+        self.has_evicted = false;
     }
 
     /// Unsaved carts have no TTL, so they stay.
     pub(crate) fn evict(&mut self, is_chosen: impl Fn(ShopperId) -> bool) {
         let Data { carts, unsaved } = &mut self.data;
+        let before = carts.len();
         carts.retain(|shopper, _| unsaved.contains(shopper) || !is_chosen(*shopper));
+        self.has_evicted |= carts.len() < before;
     }
 }
 
@@ -157,6 +161,10 @@ impl CartCache for RedisClient {
     async fn uptime_s(&self) -> RedisResult<Option<i64>> {
         self.call(|redis, world| i64::try_from((world.elapsed() - redis.started_at) / 1_000).ok())
             .await
+    }
+
+    async fn has_evicted(&self) -> RedisResult<bool> {
+        self.call(|redis, _| redis.has_evicted).await
     }
 
     /// Limits no unpaid order.

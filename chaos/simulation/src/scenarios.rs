@@ -74,6 +74,16 @@ impl Guest {
         Self { shop, claims }
     }
 
+    fn of(shop: &Arc<Shop>) -> Self {
+        let guest = Claims::new_guest(&name_of(Region::Home), shop.world.date());
+        let claims = Claims {
+            sub: ShopperId::new(shop.world.new_uuid()),
+            ..guest.unwrap()
+        };
+        let shop = shop.clone();
+        Self { shop, claims }
+    }
+
     fn at(&self, instance: usize) -> (Checkouts, Owner) {
         let (_, checkouts) = self.shop.instance(instance);
         (
@@ -287,15 +297,7 @@ async fn a_removed_line_stays_out_if_the_sign_in_loses_its_rows_and_redis_evicts
 
 /// Returns a shopper whose cart has been saved.
 async fn with_cart(shop: &Arc<Shop>, sku: &str) -> Guest {
-    let guest = Claims::new_guest(&name_of(Region::Home), shop.world.date());
-    let claims = Claims {
-        sub: ShopperId::new(shop.world.new_uuid()),
-        ..guest.unwrap()
-    };
-    let shopper = Guest {
-        shop: shop.clone(),
-        claims,
-    };
+    let shopper = Guest::of(shop);
     shopper.add(0, sku).await;
     shop.world.wait_until(shop.world.elapsed() + 1_100).await;
     shopper
@@ -530,17 +532,24 @@ async fn lines_that_a_merge_has_parked_wait_for_the_inventory_and_keep_later_add
 
 #[tokio::test(start_paused = true)]
 async fn a_sign_in_keeps_a_change_that_is_saved_and_evicted_after_it_has_read_the_rows() {
-    let shop = steady_shop().await;
-    let account = with_cart(&shop, "lamp").await;
-    let guest = with_cart(&shop, "cup").await;
-    guest.add(0, "sofa").await;
-    let prepared = prepare_join(&guest, &account).await;
-    sleep(Duration::from_millis(600)).await;
-    let redis = &shop.redis[Region::Home as usize];
-    redis.lock().unwrap().evict(|_| true);
-    join(&guest, &account, prepared).await;
-    let cart = account.add(0, "lamp").await;
-    assert_eq!(units(&cart), [("cup", 1), ("lamp", 2), ("sofa", 1)]);
+    for is_first_change in [false, true] {
+        let shop = steady_shop().await;
+        let account = with_cart(&shop, "lamp").await;
+        let guest = Guest::of(&shop);
+        if !is_first_change {
+            guest.add(0, "cup").await;
+            sleep(Duration::from_millis(1_100)).await;
+        }
+        guest.add(0, "cup").await;
+        let prepared = prepare_join(&guest, &account).await;
+        sleep(Duration::from_millis(600)).await;
+        let redis = &shop.redis[Region::Home as usize];
+        redis.lock().unwrap().evict(|_| true);
+        join(&guest, &account, prepared).await;
+        let cart = account.add(0, "lamp").await;
+        let cups = if is_first_change { 1 } else { 2 };
+        assert_eq!(units(&cart), [("cup", cups), ("lamp", 2)]);
+    }
 }
 
 #[tokio::test(start_paused = true)]

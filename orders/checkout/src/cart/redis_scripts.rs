@@ -117,11 +117,31 @@ pub trait CartCache: Send + Sync {
     /// `None` if the server does not tell.
     async fn uptime_s(&self) -> RedisResult<Option<i64>>;
 
+    /// Returns whether the server has evicted a key since its start, or does not tell.
+    async fn has_evicted(&self) -> RedisResult<bool> {
+        Ok(true)
+    }
+
     /// Runs a script that touches no cart.
     async fn run(&self, script: &ScriptInvocation<'_>) -> RedisResult<Value>;
 }
 
 pub struct RedisScripts(pub ConnectionManager);
+
+impl RedisScripts {
+    async fn info(&self, section: &str, name: &str) -> RedisResult<Option<i64>> {
+        let info: RedisResult<InfoDict> = redis::cmd("INFO")
+            .arg(section)
+            .query_async(&mut self.0.clone())
+            .await;
+        match info {
+            Ok(info) => Ok(info.get(name)),
+            Err(error) if error.is_io_error() => Err(error),
+            // The user may lack the permission.
+            Err(_) => Ok(None),
+        }
+    }
+}
 
 fn key(shopper: ShopperId) -> String {
     format!("cart:{shopper}")
@@ -218,16 +238,11 @@ impl CartCache for RedisScripts {
     }
 
     async fn uptime_s(&self) -> RedisResult<Option<i64>> {
-        let info: RedisResult<InfoDict> = redis::cmd("INFO")
-            .arg("server")
-            .query_async(&mut self.0.clone())
-            .await;
-        match info {
-            Ok(info) => Ok(info.get("uptime_in_seconds")),
-            Err(error) if error.is_io_error() => Err(error),
-            // The user may lack the permission.
-            Err(_) => Ok(None),
-        }
+        self.info("server", "uptime_in_seconds").await
+    }
+
+    async fn has_evicted(&self) -> RedisResult<bool> {
+        Ok(self.info("stats", "evicted_keys").await? != Some(0))
     }
 
     async fn run(&self, script: &ScriptInvocation<'_>) -> RedisResult<Value> {

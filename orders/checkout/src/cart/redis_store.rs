@@ -206,6 +206,11 @@ impl RedisStore {
         }
     }
 
+    /// Returns whether a missing cart may have been evicted.
+    pub(super) async fn has_evicted(&self) -> bool {
+        self.call(self.redis.has_evicted()).await != Ok(false)
+    }
+
     pub(super) async fn run<T: FromRedisValue>(
         &self,
         script: &ScriptInvocation<'_>,
@@ -453,11 +458,13 @@ mod tests {
         assert!(store.write(shopper, 0, &cart(1), Some(0)).await.unwrap());
         let changed = ShopperId::new(Uuid::new_v4());
         assert!(store.write(changed, 0, &cart(2), Some(0)).await.unwrap());
+        assert!(!store.has_evicted().await);
         ask::<()>(&redis, "CONFIG SET maxmemory 1").await;
         assert!(store.write(shopper, 1, &cart(2), None).await.is_err());
         store.saved(&[(changed, 1), (shopper, 1)]).await.unwrap();
         assert_eq!(store.unsaved(2).await, Ok(vec![changed]));
         assert_eq!(store.read(changed).await.unwrap().unwrap().base, 1);
+        assert!(store.has_evicted().await);
     }
 
     #[tokio::test]

@@ -158,7 +158,7 @@ impl Carts {
                     Some(live) => is_changed || self.is_in_doubt(&live.record),
                     // A later version may have been saved and evicted since the rows were read. The
                     // account's next save merges it, but the guest's cart moves only once.
-                    None if owner == guest && row.is_some() => {
+                    None if owner == guest && self.redis.has_evicted().await => {
                         self.sync(owner.shopper, None).await.is_err()
                     }
                     None => true,
