@@ -48,58 +48,82 @@ x-common: &common
   OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
   OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-0.01}
 
-# Each region asks its own services first.
-x-eu: &eu
-  ACCOUNTS: accounts:8000,accounts-us:8000,accounts-ap:8000
-  CATALOG: catalog:8000,catalog-us:8000,catalog-ap:8000
-  INVENTORY: inventory:7000,inventory-us:7000,inventory-ap:7000
-  NOTIFICATIONS: notifications:8000,notifications-us:8000,notifications-ap:8000
-  ORDERS: orders:8000,orders-us:8000,orders-ap:8000
+# Generated from deploy/local/src/wiring.rs: UPDATE_COMPOSE=1 cargo test -p deploy --lib wiring
+x-wiring:
+  eu: &eu-wiring
+    ACCOUNTS: accounts:8000,accounts-us:8000,accounts-ap:8000
+    CATALOG: catalog:8000,catalog-us:8000,catalog-ap:8000
+    INVENTORY: inventory:7000,inventory-us:7000,inventory-ap:7000
+    NOTIFICATIONS: notifications:8000,notifications-us:8000,notifications-ap:8000
+    ORDERS: orders:8000,orders-us:8000,orders-ap:8000
+    REDIS_URL: redis://redis:6379
+  us: &us-wiring
+    ACCOUNTS: accounts-us:8000,accounts:8000,accounts-ap:8000
+    CATALOG: catalog-us:8000,catalog:8000,catalog-ap:8000
+    INVENTORY: inventory-us:7000,inventory:7000,inventory-ap:7000
+    NOTIFICATIONS: notifications-us:8000,notifications:8000,notifications-ap:8000
+    ORDERS: orders-us:8000,orders:8000,orders-ap:8000
+    REDIS_URL: redis://redis-us:6379
+  ap: &ap-wiring
+    ACCOUNTS: accounts-ap:8000,accounts-us:8000,accounts:8000
+    CATALOG: catalog-ap:8000,catalog-us:8000,catalog:8000
+    INVENTORY: inventory-ap:7000,inventory-us:7000,inventory:7000
+    NOTIFICATIONS: notifications-ap:8000,notifications-us:8000,notifications:8000
+    ORDERS: orders-ap:8000,orders-us:8000,orders:8000
+    REDIS_URL: redis://redis-ap:6379
+  edge: &edge-wiring
+    BESIDE_DATABASE: accounts:8000,catalog:8000,notifications:8000
+    DATABASE_REGION: eu
+    GUEST_KEY_FILE: /secrets/guest-key.json
+    INVENTORY: eu=inventory:7000,us=inventory-us:7000,ap=inventory-ap:7000
+    ORDERS: eu=orders:8000,us=orders-us:8000,ap=orders-ap:8000
+    PURGE_REDIS: eu=redis://redis:6379,us=redis://redis-us:6379,ap=redis://redis-ap:6379
+    TOKEN_KEYS_FILE: /secrets/token-keys.json
+  orders: &orders-wiring
+    DATABASE_URL: postgres://orders@postgres/orders
+    TOKEN_KEYS_FILE: /secrets/token-keys.json
+  catalog: &catalog-wiring
+    DATABASE_URL: postgres://catalog@postgres/catalog
+    TOKEN_KEYS_FILE: /secrets/token-keys.json
+  accounts: &accounts-wiring
+    DATABASE_URL: postgres://accounts@postgres/accounts
+    SHOPPER_KEY_FILE: /secrets/shopper-key.json
+    STAFF_KEY_FILE: /secrets/staff-key.json
+    TOKEN_KEYS_FILE: /secrets/token-keys.json
+  notifications: &notifications-wiring
+    DATABASE_URL: postgres://notifications@postgres/notifications
+    TOKEN_KEYS_FILE: /secrets/token-keys.json
+  admin: &admin-wiring
+    EDGES: edge:9000,edge-us:9000,edge-ap:9000
 
 x-us: &us
+  <<: *us-wiring
   REGION: us
   REGION_URL: ${US_URL:-}
   SHOP_URL: ${US_URL:-http://localhost:8081}
   PUBLIC_URL: ${US_URL:-http://localhost:8081}
   ADMIN_URL: ${ADMIN_URL:-http://localhost:8090}
-  REDIS_URL: redis://redis-us:6379
-  ACCOUNTS: accounts-us:8000,accounts:8000,accounts-ap:8000
-  CATALOG: catalog-us:8000,catalog:8000,catalog-ap:8000
-  INVENTORY: inventory-us:7000,inventory:7000,inventory-ap:7000
-  NOTIFICATIONS: notifications-us:8000,notifications:8000,notifications-ap:8000
-  ORDERS: orders-us:8000,orders:8000,orders-ap:8000
 
 x-ap: &ap
+  <<: *ap-wiring
   REGION: ap
   REGION_URL: ${AP_URL:-}
   SHOP_URL: ${AP_URL:-http://localhost:8082}
   PUBLIC_URL: ${AP_URL:-http://localhost:8082}
   ADMIN_URL: ${ADMIN_URL:-http://localhost:8090}
-  REDIS_URL: redis://redis-ap:6379
-  ACCOUNTS: accounts-ap:8000,accounts-us:8000,accounts:8000
-  CATALOG: catalog-ap:8000,catalog-us:8000,catalog:8000
-  INVENTORY: inventory-ap:7000,inventory-us:7000,inventory:7000
-  NOTIFICATIONS: notifications-ap:8000,notifications-us:8000,notifications:8000
-  ORDERS: orders-ap:8000,orders-us:8000,orders:8000
 
 x-edges: &edges
-  INVENTORY: eu=inventory:7000,us=inventory-us:7000,ap=inventory-ap:7000
-  ORDERS: eu=orders:8000,us=orders-us:8000,ap=orders-ap:8000
-  DATABASE_REGION: eu
-  BESIDE_DATABASE: accounts:8000,catalog:8000,notifications:8000
-  PURGE_REDIS: eu=redis://redis:6379,us=redis://redis-us:6379,ap=redis://redis-ap:6379
-  GUEST_KEY_FILE: /secrets/guest-key.json
   TRUSTED_PROXIES: ${TRUSTED_PROXIES:-10.0.0.0/8,172.16.0.0/12,192.168.0.0/16}
   SESSIONS_PER_ADDRESS: ${SESSIONS_PER_ADDRESS:-10}
   MAX_GUESSES_PER_ADDRESS: ${MAX_GUESSES_PER_ADDRESS:-100}
 
 services:
-  edge: {environment: {<<: [*edges, *eu]}, networks: [default, backbone]}
-  orders: {environment: *eu, networks: [default, backbone]}
-  catalog: {environment: *eu, networks: [default, backbone]}
-  accounts: {environment: *eu, networks: [default, backbone]}
-  notifications: {environment: *eu, networks: [default, backbone]}
-  admin: {environment: {<<: *eu, EDGES: "edge:9000,edge-us:9000,edge-ap:9000"}, networks: [default, backbone]}
+  edge: {environment: {<<: [*edge-wiring, *eu-wiring, *edges]}, networks: [default, backbone]}
+  orders: {environment: {<<: [*orders-wiring, *eu-wiring]}, networks: [default, backbone]}
+  catalog: {environment: {<<: [*catalog-wiring, *eu-wiring]}, networks: [default, backbone]}
+  accounts: {environment: {<<: [*accounts-wiring, *eu-wiring]}, networks: [default, backbone]}
+  notifications: {environment: {<<: [*notifications-wiring, *eu-wiring]}, networks: [default, backbone]}
+  admin: {environment: {<<: [*admin-wiring, *eu-wiring]}, networks: [default, backbone]}
   inventory: {networks: [default, backbone]}
   postgres: {networks: [default, backbone]}
   redis: {networks: [default, backbone]}
@@ -130,7 +154,7 @@ services:
   edge-us:
     <<: *shop
     command: [storefront-edge]
-    environment: {<<: [*edges, *us, *common]}
+    environment: {<<: [*edge-wiring, *us, *edges, *common]}
     ports: ["${US_PORT:-127.0.0.1:8081}:8000"]
     volumes: ["edge-secrets:/secrets:ro"]
     networks: [us, backbone]
@@ -138,7 +162,7 @@ services:
   orders-us:
     <<: *shop
     command: [orders, serve]
-    environment: {<<: [*us, *common], DATABASE_URL: "postgres://orders@postgres/orders"}
+    environment: {<<: [*orders-wiring, *us, *common]}
     volumes: ["orders-secrets:/secrets:ro"]
     networks: [us, backbone]
 
@@ -146,9 +170,9 @@ services:
     <<: *shop
     command: [catalog, serve]
     environment:
-      <<: [*us, *common]
+      <<: [*catalog-wiring, *us, *common]
       ADVERTISE: catalog-us:8000
-      DATABASE_URL: postgres://catalog@postgres/catalog
+      # Only a cache of PostgreSQL, but after a rollback, released catalogs find images nowhere else.
       PICTURES: /pictures
     volumes: ["catalog-secrets:/secrets:ro", "catalog-us:/data", "pictures:/pictures"]
     networks: [us, backbone]
@@ -156,11 +180,7 @@ services:
   accounts-us:
     <<: *shop
     command: [accounts, serve]
-    environment:
-      <<: [*us, *common]
-      DATABASE_URL: postgres://accounts@postgres/accounts
-      SHOPPER_KEY_FILE: /secrets/shopper-key.json
-      STAFF_KEY_FILE: /secrets/staff-key.json
+    environment: {<<: [*accounts-wiring, *us, *common]}
     volumes: ["accounts-secrets:/secrets:ro"]
     networks: [us, backbone]
 
@@ -168,8 +188,7 @@ services:
     <<: *shop
     command: [notifications, serve]
     environment:
-      <<: [*us, *common]
-      DATABASE_URL: postgres://notifications@postgres/notifications
+      <<: [*notifications-wiring, *us, *common]
       SMTP_URL: ${SMTP_URL:-smtp://mailbox:2525}
     volumes: ["notifications-secrets:/secrets:ro"]
     networks: [us, backbone]
@@ -190,7 +209,7 @@ services:
   edge-ap:
     <<: *shop
     command: [storefront-edge]
-    environment: {<<: [*edges, *ap, *common]}
+    environment: {<<: [*edge-wiring, *ap, *edges, *common]}
     ports: ["${AP_PORT:-127.0.0.1:8082}:8000"]
     volumes: ["edge-secrets:/secrets:ro"]
     networks: [ap, backbone]
@@ -198,7 +217,7 @@ services:
   orders-ap:
     <<: *shop
     command: [orders, serve]
-    environment: {<<: [*ap, *common], DATABASE_URL: "postgres://orders@postgres/orders"}
+    environment: {<<: [*orders-wiring, *ap, *common]}
     volumes: ["orders-secrets:/secrets:ro"]
     networks: [ap, backbone]
 
@@ -206,9 +225,8 @@ services:
     <<: *shop
     command: [catalog, serve]
     environment:
-      <<: [*ap, *common]
+      <<: [*catalog-wiring, *ap, *common]
       ADVERTISE: catalog-ap:8000
-      DATABASE_URL: postgres://catalog@postgres/catalog
       PICTURES: /pictures
     volumes: ["catalog-secrets:/secrets:ro", "catalog-ap:/data", "pictures:/pictures"]
     networks: [ap, backbone]
@@ -216,11 +234,7 @@ services:
   accounts-ap:
     <<: *shop
     command: [accounts, serve]
-    environment:
-      <<: [*ap, *common]
-      DATABASE_URL: postgres://accounts@postgres/accounts
-      SHOPPER_KEY_FILE: /secrets/shopper-key.json
-      STAFF_KEY_FILE: /secrets/staff-key.json
+    environment: {<<: [*accounts-wiring, *ap, *common]}
     volumes: ["accounts-secrets:/secrets:ro"]
     networks: [ap, backbone]
 
@@ -228,8 +242,7 @@ services:
     <<: *shop
     command: [notifications, serve]
     environment:
-      <<: [*ap, *common]
-      DATABASE_URL: postgres://notifications@postgres/notifications
+      <<: [*notifications-wiring, *ap, *common]
       SMTP_URL: ${SMTP_URL:-smtp://mailbox:2525}
     volumes: ["notifications-secrets:/secrets:ro"]
     networks: [ap, backbone]

@@ -1,6 +1,7 @@
 //! Which variables lead each service to the others, to its stores and to its keys. Pure.
 //!
-//! The launcher and the machines call this. Tests compare Compose and the Helm chart with it.
+//! The launcher and the machines call this. Tests generate Compose's regions from it, and compare the
+//! Helm chart with it.
 
 #[cfg(test)]
 mod tests;

@@ -1,13 +1,14 @@
-//! Compose and the chart are written by hand, so these tests compare them with the function.
+//! Generates the wiring of `compose.regions.yaml`, and compares the chart with the function.
 
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, env, fs};
 
 use super::*;
 use crate::topology::Spec;
 
-const COMPOSE: &str = include_str!("../../../compose.regions.yaml");
+const COMPOSE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../compose.regions.yaml");
 const CHART: &str = include_str!("../../../helm/templates/_environment.tpl");
 
+const REGIONS: [&str; 3] = ["eu", "us", "ap"];
 const SERVICES: [ProcessKind; 6] = [Edge, Orders, Catalog, Accounts, Notifications, Admin];
 
 /// The containers of `compose.regions.yaml`.
@@ -39,9 +40,11 @@ impl Network for Containers {
     }
 }
 
-fn variables(kind: ProcessKind, region: &str) -> BTreeMap<&'static str, String> {
+type Environment = BTreeMap<&'static str, String>;
+
+fn variables(kind: ProcessKind, region: &str) -> Environment {
     let mut instances = Vec::new();
-    for region in ["eu", "us", "ap"] {
+    for region in REGIONS {
         for kind in SERVICES.into_iter().chain([Inventory, Redis]) {
             let name = format!("{kind:?}-{region}").to_lowercase();
             instances.push(Instance {
@@ -79,28 +82,72 @@ fn block<'a>(text: &'a str, start: &str) -> BTreeMap<&'a str, &'a str> {
         .collect()
 }
 
+/// All containers of a region get these, because the tools that operators run in them do too.
+fn of_region(region: &str) -> Environment {
+    let mut all = variables(Edge, region);
+    all.extend(variables(Catalog, region));
+    let stores = ["INVENTORY", "REDIS_URL"];
+    let services = ["ACCOUNTS", "CATALOG", "NOTIFICATIONS", "ORDERS"];
+    all.retain(|name, _| stores.contains(name) || services.contains(name));
+    all
+}
+
+/// What a service needs beyond the variables of its region.
+fn of_service(kind: ProcessKind, region: &str) -> Environment {
+    let shared = of_region(region);
+    let mut own = variables(kind, region);
+    own.retain(|name, value| match (kind, *name) {
+        // `orders` ignores itself among the others, and Compose has only one dashboard.
+        (Orders, "ORDERS") | (Admin, "DASHBOARDS" | "PEER_LISTEN") => false,
+        _ => shared.get(name) != Some(value),
+    });
+    own
+}
+
+fn anchor(name: &str, environment: &Environment) -> String {
+    let lines = environment.iter();
+    let lines = Vec::from_iter(lines.map(|(name, value)| format!("    {name}: {value}\n")));
+    format!("  {name}: &{name}-wiring\n{}", lines.concat())
+}
+
 #[test]
-fn the_regions_of_compose_have_these_addresses() {
-    for region in ["us", "ap"] {
+fn compose_has_the_generated_wiring() {
+    let mut generated = REGIONS
+        .map(|region| anchor(region, &of_region(region)))
+        .concat();
+    for kind in SERVICES {
+        let own = of_service(kind, "eu");
+        for region in REGIONS {
+            assert_eq!(of_service(kind, region), own, "all regions use one anchor");
+        }
+        generated += &anchor(&format!("{kind:?}").to_lowercase(), &own);
+    }
+    let file = fs::read_to_string(COMPOSE).unwrap();
+    let (before, rest) = file.split_once("x-wiring:\n").unwrap();
+    let (_, after) = rest.split_once("\n\n").unwrap();
+    let wanted = format!("{before}x-wiring:\n{generated}\n{after}");
+    if env::var_os("UPDATE_COMPOSE").is_some() {
+        fs::write(COMPOSE, &wanted).unwrap();
+    }
+    assert!(
+        fs::read_to_string(COMPOSE).unwrap() == wanted,
+        "compose.regions.yaml is not current: run the test again with UPDATE_COMPOSE=1 and commit it"
+    );
+}
+
+#[test]
+fn each_service_of_compose_takes_its_wiring() {
+    let file = fs::read_to_string(COMPOSE).unwrap();
+    let (_, services) = file.split_once("\nservices:").unwrap();
+    for region in REGIONS {
         for kind in [Edge, Orders, Catalog, Accounts, Notifications] {
-            let name = format!("{kind:?}-{region}").to_lowercase();
-            let mut given = block(COMPOSE, "\nx-common:");
-            given.extend(block(COMPOSE, &format!("\nx-{region}:")));
-            if kind == Edge {
-                given.extend(block(COMPOSE, "\nx-edges:"));
-            }
-            let (_, service) = COMPOSE.split_once(&format!("\n  {name}:\n")).unwrap();
-            let service = service.split("\n\n").next().unwrap().replace('"', "");
-            for (variable, wanted) in variables(kind, region) {
-                let Some(given) = given.get(variable) else {
-                    let line = format!("{variable}: {wanted}");
-                    assert!(service.contains(&line), "{name} lacks {line}");
-                    continue;
-                };
-                // `orders` ignores itself among the others.
-                let given = given.replace(&format!("{name}:8000,"), "");
-                assert_eq!(given, wanted, "{variable} of {name}");
-            }
+            let service = format!("{kind:?}").to_lowercase();
+            let name = format!("{service}-{region}").replace("-eu", "");
+            let (_, rest) = services.split_once(&format!("\n  {name}:")).unwrap();
+            let (_, merged) = rest.split_once("<<: [").unwrap();
+            // In a merge, the first anchor wins.
+            let wanted = format!("*{service}-wiring, *{region}");
+            assert!(merged.starts_with(&wanted), "{name} lacks {wanted}");
         }
     }
 }
