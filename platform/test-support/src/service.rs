@@ -15,7 +15,8 @@
 
 use std::{
     fs::OpenOptions,
-    net::SocketAddr,
+    io::{BufRead, BufReader, Write},
+    net::{SocketAddr, TcpStream},
     ops::Deref,
     path::Path,
     process::{Child, Command, ExitStatus, Stdio},
@@ -29,6 +30,8 @@ use tokio::{
 };
 
 use local_servers::{Redis, free_listener, free_port, readiness, serve};
+
+use crate::eventually_blocking;
 
 /// How often a test looks whether a process has ended.
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
@@ -47,7 +50,16 @@ impl TestRedis {
         let port = free_port().unwrap_or_else(|error| panic!("{error}"));
         let log = folder.join("redis.log");
         let server = Redis::start(&folder.join("redis"), port, &log);
-        Self(server.unwrap_or_else(|error| panic!("{error}")))
+        let server = Self(server.unwrap_or_else(|error| panic!("{error}")));
+        // Redis accepts connections before it has read or created its files.
+        eventually_blocking("Redis to answer", || {
+            let mut stream = TcpStream::connect(("127.0.0.1", port)).ok()?;
+            stream.set_read_timeout(Some(Duration::from_secs(1))).ok()?;
+            stream.write_all(b"PING\r\n").ok()?;
+            let reply = BufReader::new(stream).lines().next()?.ok();
+            reply.filter(|reply| reply == "+PONG")
+        });
+        server
     }
 
     /// `kill -9`.
@@ -223,8 +235,6 @@ pub fn free_address() -> SocketAddr {
 
 #[cfg(test)]
 mod tests {
-    use std::net::TcpStream;
-
     use super::*;
     use local_servers::ensure_installed;
 
