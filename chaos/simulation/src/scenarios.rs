@@ -328,6 +328,13 @@ async fn join(guest: &Guest, account: &Guest, prepared: PreparedJoin) {
         .unwrap();
 }
 
+/// The result of [`prepare_join`] does not reach the home region.
+async fn join_without_result(guest: &Guest, account: &Guest) {
+    let (checkouts, owner) = account.at(0);
+    let joined = checkouts.take_over(&guest.at(0).1, &owner, None).await;
+    joined.unwrap();
+}
+
 #[tokio::test(start_paused = true)]
 async fn the_older_cart_stays_buyable_if_the_guest_buys_right_before_the_sign_in() {
     let shop = steady_shop().await;
@@ -425,12 +432,9 @@ async fn the_backup_of_a_sold_cart_takes_nothing_from_the_account() {
     let shop = steady_shop().await;
     let account = with_cart(&shop, "lamp").await;
     let guest = with_cart(&shop, "cup").await;
-    // The result does not reach the home region.
     prepare_join(&guest, &account).await;
     guest.buy(0).await;
-    let (checkouts, owner) = account.at(0);
-    let joined = checkouts.take_over(&guest.at(0).1, &owner, None).await;
-    joined.unwrap();
+    join_without_result(&guest, &account).await;
     account.add(0, "cup").await;
     shop.world.wait_until(shop.world.elapsed() + 2_000).await;
     let cart = account.add(0, "sofa").await;
@@ -444,7 +448,6 @@ async fn an_evicted_account_gets_nothing_from_the_backup_of_a_cart_that_the_gues
         let shop = steady_shop().await;
         let account = with_cart(&shop, "lamp").await;
         let guest = with_cart(&shop, "cup").await;
-        // The result does not reach the home region.
         prepare_join(&guest, &account).await;
         if is_bought {
             guest.buy(0).await;
@@ -456,12 +459,41 @@ async fn an_evicted_account_gets_nothing_from_the_backup_of_a_cart_that_the_gues
         guest.add(0, "sofa").await;
         let redis = &shop.redis[Region::Home as usize];
         redis.lock().unwrap().evict(|_| true);
-        let (checkouts, owner) = account.at(0);
-        let joined = checkouts.take_over(&guest.at(0).1, &owner, None).await;
-        joined.unwrap();
+        join_without_result(&guest, &account).await;
         let cart = account.add(0, "lamp").await;
         assert_eq!(units(&cart), [("lamp", 2), ("sofa", 1)], "{is_bought}");
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_earlier_outage_of_redis_brings_no_removed_line_into_the_account() {
+    for adds_another in [false, true] {
+        let shop = Guest::facing(vec![down(Store::Redis(Region::Home), 20_000, 21_000)]).shop;
+        shop.world.wait_until(15_000).await;
+        let account = with_cart(&shop, "lamp").await;
+        let guest = with_cart(&shop, "cup").await;
+        shop.world.wait_until(26_000).await;
+        prepare_join(&guest, &account).await;
+        let (mut checkouts, owner) = guest.at(0);
+        let cup = Sku::parse("cup").unwrap();
+        checkouts.update(&owner, &cup, 0).await.unwrap();
+        let mut wanted = vec![("lamp", 2)];
+        if adds_another {
+            guest.add(0, "sofa").await;
+            wanted.push(("sofa", 1));
+        }
+        join_without_result(&guest, &account).await;
+        assert_eq!(units(&account.add(0, "lamp").await), wanted);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_new_guest_keeps_a_cart_that_redis_has_evicted() {
+    let shop = steady_shop().await;
+    let guest = with_cart(&shop, "cup").await;
+    let redis = &shop.redis[Region::Home as usize];
+    redis.lock().unwrap().evict(|_| true);
+    assert_eq!(units(&guest.add(0, "cup").await), [("cup", 2)]);
 }
 
 #[tokio::test(start_paused = true)]

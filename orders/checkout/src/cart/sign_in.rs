@@ -50,13 +50,14 @@ impl CartRecord {
 }
 
 impl Carts {
+    fn is_whole(&self, copy: &CartRecord) -> bool {
+        copy.away.is_none() && copy.synced_at_ms > self.redis.lost_data_at()
+    }
+
     /// The row as this region's copy should join it. A copy that has lost nothing needs no backup, which
     /// may have lines that the guest had bought or removed by the sign-in.
     pub(super) fn row_for(&self, copy: Option<&CartRecord>, mut row: CartRecord) -> CartRecord {
-        let is_whole = |copy: &CartRecord| {
-            copy.away.is_none() && copy.synced_at_ms > self.redis.lost_data_at()
-        };
-        if copy.is_some_and(is_whole) {
+        if copy.is_some_and(|copy| self.is_whole(copy)) {
             row.guest_backup = None;
         }
         row.with_guest_restored()
@@ -126,7 +127,9 @@ impl Carts {
         }
         let live = match self.redis.read(account.shopper).await {
             // Such a copy ignores the backup, and its save replaces it.
-            Ok(Some(_)) if !guest.lines.is_empty() => return false,
+            Ok(Some(live)) if !guest.lines.is_empty() && self.is_whole(&live.record) => {
+                return false;
+            }
             Ok(live) => live,
             Err(_) => return false,
         };
@@ -134,9 +137,9 @@ impl Carts {
         let Ok(mut row) = self.rows.read(account.shopper).await else {
             return false;
         };
-        // After a loss, only the backup may have the lines of an earlier attempt.
+        // An earlier attempt has emptied the guest's cart. After a later loss, only the backup may have its lines.
         let is_outdated = |backup: &mut Box<CartRecord>| {
-            guest.has_changes_of(backup) && self.redis.lost_data_at() < backup.changed_at_ms()
+            guest.has_changes_of(backup) && self.redis.lost_data_at() < guest.changed_at_ms()
         };
         let outdated = row
             .as_mut()

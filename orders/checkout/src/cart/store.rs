@@ -285,7 +285,7 @@ impl Carts {
                 Some(live) if self.is_current(live.record.synced_at_ms) => {
                     return Some(Loaded::in_redis(live.record));
                 }
-                None if self.is_of_new_guest || self.is_new(shopper) => {
+                None if self.is_new(shopper) => {
                     return Some(Loaded::in_redis(CartRecord {
                         synced_at_ms: self.clock.now_ms(),
                         ..CartRecord::default()
@@ -325,7 +325,10 @@ impl Carts {
         let created_at = shopper.uuid().get_timestamp().map_or(0, |at| {
             i64::try_from(at.to_unix().0).unwrap_or_default() * 1_000
         });
-        self.clock.now_ms() - created_at < NEW_GUEST_MS && self.is_current(created_at)
+        let is_young =
+            self.clock.now_ms() - created_at < NEW_GUEST_MS && self.is_current(created_at);
+        // A full Redis can evict a cart right after its first save.
+        (self.is_of_new_guest || is_young) && self.redis.written.get(shopper).is_none()
     }
 
     /// Brings the changes of PostgreSQL's row into Redis. `None` if another write came in between.
