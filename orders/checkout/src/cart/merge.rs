@@ -108,7 +108,7 @@ impl CartRecord {
         self.timestamps.values().max().copied().unwrap_or(0)
     }
 
-    /// Returns whether this record knows all that `older` contains. A sale or a new cart changes the id.
+    /// Returns whether this record has the same or a later change for all that `older` contains.
     pub(super) fn has_changes_of(&self, older: &Self) -> bool {
         let mut registers = older.registers().into_keys();
         registers.all(|register| self.timestamp(register) >= older.timestamp(register))
