@@ -75,7 +75,7 @@ async fn ask<T: Send + 'static>(
     shop: &Shop,
     instance: usize,
     (limit, silence): (Duration, Duration),
-    asked_at_ms: Option<i64>,
+    asked_at_ms: i64,
     handler: &Handler<T>,
 ) -> Result<Response<T>, NoResponse> {
     let world = &shop.world;
@@ -83,7 +83,7 @@ async fn ask<T: Send + 'static>(
     if process.is_dead() || world.has(Kind::Unreachable(instance)) {
         return Err(NoResponse(Reached::Unsent));
     }
-    checkouts.asked_at_ms = asked_at_ms;
+    checkouts.asked_at_ms = Some(asked_at_ms);
     let handler = handler.clone();
     let running = process.clone();
     // The instance goes on without its client.
@@ -121,8 +121,9 @@ pub(crate) async fn request<T: Send + 'static>(
     repeat: Repeat,
     handler: Handler<T>,
 ) -> Result<Response<T>, Unanswered> {
+    let asked_at_ms = shop.world.now_ms();
     let limits = (CART_TIMEOUT, CART_TIMEOUT);
-    let ask = |target: Target<usize>| ask(shop, target.instance, limits, None, &handler);
+    let ask = |target: Target<usize>| ask(shop, target.instance, limits, asked_at_ms, &handler);
     let answer = first_answer(targets(shop), repeat, ask, || true).await;
     answer.unwrap().map_err(|error| match error.reached() {
         Reached::Unknown => Unanswered::Unknown,
@@ -138,7 +139,7 @@ pub(crate) async fn checkout<T: Send + 'static>(
     let silence = Duration::from_millis(shop.world.random(1_000..3_000));
     let ask = |target: Target<usize>, attempt: checkout_retries::Attempt| {
         let limits = (attempt.timeout, silence);
-        ask(&shop, target.instance, limits, Some(asked_at_ms), &handler)
+        ask(&shop, target.instance, limits, asked_at_ms, &handler)
     };
     checkout_retries::send(|| targets(&shop), ask).await
 }

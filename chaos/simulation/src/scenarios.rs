@@ -4,24 +4,26 @@ mod requests;
 
 use std::{sync::Arc, time::Duration};
 
-use futures_util::FutureExt;
+use http::StatusCode;
 use orders_api::{Cart, CheckoutRequest};
 use orders_checkout::{
     Bought, CartError, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin, WantedCurrency,
     respond,
 };
 use serde_json::json;
+use storefront_tls::failover::Repeat;
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::sleep;
 
 use crate::{
-    edge::{self, Handler},
+    edge,
     faults::{Fault, Kind, Region, Schedule, Store},
     merchant,
     provider::GOOD_CARD,
     redis::Data,
     shop::{Shop, name_of},
+    shopper::handler,
     world::World,
 };
 
@@ -98,6 +100,12 @@ impl Guest {
         checkouts.add(&owner, &price, 1, None).await.unwrap()
     }
 
+    async fn look(&self, instance: usize) -> Cart {
+        let (mut checkouts, owner) = self.at(instance);
+        let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await;
+        checkouts.show(&owner, &cart.unwrap()).await
+    }
+
     /// Replaces a saved cart, and buys the new one before it is saved.
     async fn buy_unsaved_cart(&self) -> OrderId {
         self.add(0, "lamp").await;
@@ -138,9 +146,7 @@ async fn a_request_buys_the_last_shown_cart_after_another_region_has_shown_none(
     for key in [None, "k".parse().ok()] {
         let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 0, 60_000)]);
         let cart = guest.add(0, "sofa").await;
-        let (mut far, owner) = guest.at(2);
-        let shown = far.current(&owner, WantedCurrency::AsItIs).await.unwrap();
-        assert_eq!(far.show(&owner, &shown).await.id, None);
+        assert_eq!(guest.look(2).await.id, None);
         let request = CheckoutRequest {
             cart_id: cart.id.filter(|_| key.is_none()),
             ..by_card()
@@ -508,22 +514,16 @@ async fn the_edge_retries_no_abandoned_checkout_on_a_changed_cart() {
     world.wait_until(15_000).await;
     let cart_id = guest.add(0, "cup").await.id;
     world.wait_until(17_100).await;
-    let claims = guest.claims.clone();
-    let handler: Handler<()> = Arc::new(move |checkouts| {
-        let checkouts = checkouts.for_shopper(&claims);
-        let owner = Owner::from(&claims);
+    let handler = handler(&guest.claims, move |checkouts, owner| async move {
         let request = CheckoutRequest {
             cart_id,
             ..by_card()
         };
-        let run = async move {
-            let status = match respond(checkouts.run(&owner, None, request).await) {
-                Ok(response) => response.status(),
-                Err(problem) => problem.0.status.try_into().unwrap(),
-            };
-            (status, ())
+        let status = match respond(checkouts.run(&owner, None, request).await) {
+            Ok(response) => response.status(),
+            Err(problem) => problem.0.status.try_into().unwrap(),
         };
-        run.boxed()
+        (status, ())
     });
     tokio::spawn(edge::checkout(guest.shop.clone(), handler));
     world.wait_until(18_300).await;
@@ -604,4 +604,79 @@ async fn a_change_that_a_stalled_redis_may_still_apply_is_not_refused() {
     );
     guest.shop.world.wait_until(30_000).await;
     assert_eq!(units(&guest.add(0, "cup").await), [("cup", 4)]);
+}
+
+/// Sends an addition through the edge, and returns whether it got a response.
+async fn add_at_edge(guest: &Guest, quantity: u32) -> bool {
+    let price = merchant::price(&guest.shop.world, &Sku::parse("cup").unwrap());
+    let add = handler(&guest.claims, move |mut checkouts, owner| {
+        let price = price.clone();
+        async move {
+            let cart = checkouts.add(&owner, &price, quantity, None).await;
+            (StatusCode::OK, cart.unwrap())
+        }
+    });
+    edge::request(&guest.shop, Repeat::IfUnsent, add)
+        .await
+        .is_ok()
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_change_that_waited_in_a_paused_instance_loses_against_a_later_one() {
+    let paused = |instance| Fault {
+        kind: Kind::Paused(instance),
+        from: 15_000,
+        to: 25_000,
+    };
+    let guest = Guest::facing(vec![
+        paused(0),
+        paused(1),
+        down(Store::Postgres(Region::Home), 15_000, 27_000),
+    ]);
+    guest.shop.world.wait_until(15_100).await;
+    assert!(!add_at_edge(&guest, 1).await);
+    guest.add(2, "cup").await;
+    guest.add(2, "cup").await;
+    guest.shop.world.wait_until(30_000).await;
+    assert_eq!(units(&guest.look(0).await), [("cup", 2)]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn unsaved_lines_need_a_confirmation_after_a_view_without_them() {
+    for instance in [0, 2] {
+        let guest = Guest::facing(vec![Fault {
+            kind: Kind::Stalled(Store::Redis(Region::Home)),
+            from: 15_120,
+            to: 20_000,
+        }]);
+        guest.shop.world.wait_until(15_100).await;
+        guest.add(0, "lamp").await;
+        guest.shop.world.wait_until(18_000).await;
+        assert_eq!(units(&guest.look(instance).await), []);
+        guest.shop.world.wait_until(23_000).await;
+        let refused = guest.attempt(1, guest.shop.world.now_ms()).await;
+        assert!(
+            matches!(refused, Err(NotBought::PriceChanged { .. })),
+            "{refused:?}"
+        );
+        assert_eq!(units(&guest.look(1).await), [("lamp", 1)]);
+        guest.shop.world.wait_until(30_000).await;
+        guest.buy(1).await;
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_sign_in_without_postgresql_keeps_what_the_guest_has_changed_in_another_region() {
+    let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 15_000, 30_000)]);
+    let account = Guest::of(&guest.shop);
+    guest.add(0, "lamp").await;
+    guest.add(0, "cup").await;
+    guest.shop.world.wait_until(20_000).await;
+    let (mut far, owner) = guest.at(2);
+    let lamp = Sku::parse("lamp").unwrap();
+    far.update(&owner, &lamp, 0).await.unwrap();
+    join(&guest, &account, prepare_join(&guest, &account).await).await;
+    assert_eq!(units(&account.look(0).await), [("cup", 1)]);
+    guest.shop.world.wait_until(40_000).await;
+    assert_eq!(units(&account.look(0).await), [("cup", 1)]);
 }

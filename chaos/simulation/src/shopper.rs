@@ -46,7 +46,7 @@ pub(crate) struct Shopper {
     seen: Option<Cart>,
     /// The last view of each cart. A tab keeps it when another region shows no cart.
     views: BTreeMap<OrderId, Cart>,
-    /// The cart of the last view, not counting a look at another region that has none.
+    /// The cart of the last view.
     last_cart: Option<OrderId>,
     /// Why the shop may have shown another cart last.
     doubt: Option<Limit>,
@@ -80,7 +80,7 @@ fn new_claims(shop: &Shop) -> Claims {
     }
 }
 
-fn handler<T, F>(
+pub(crate) fn handler<T, F>(
     claims: &Claims,
     handle: impl Fn(Checkouts, Owner) -> F + Send + Sync + 'static,
 ) -> Handler<T>
@@ -438,6 +438,7 @@ impl Shopper {
             .accounts
             .insert(guest.shopper, self.claims.sub);
         let prepared = self.prepare_join(&guest).await;
+        let has_rows = prepared.is_some();
         let handler = handler(&self.claims, move |checkouts, account| {
             let guest = guest.clone();
             let prepared = prepared.clone();
@@ -468,6 +469,15 @@ impl Shopper {
             // The move of the lines is a change like any other.
             let lost = PRODUCTS.map(|sku| changed(sku, Edit::Set(0), Durability::Unanswered));
             self.note(None, Some((Limit::UnsavedChange, lost.into())));
+        }
+        if !has_rows && self.may_be_older_copy(began) {
+            // The copy that has moved can be any earlier one.
+            let earlier = PRODUCTS.into_iter().flat_map(|sku| {
+                let seen = self.quantities_seen(sku).into_iter();
+                seen.map(move |units| changed(sku, Edit::Set(units), Durability::MayBeLost))
+            });
+            let earlier = earlier.collect();
+            self.note(None, Some((Limit::OlderCopy, earlier)));
         }
         self.seen = None;
     }

@@ -1,8 +1,12 @@
 //! The state of this feature's routes and jobs.
 
+use http::HeaderMap;
+use orders_api::ASKED_AT_HEADER;
 use orders_db::Connections;
 use orders_records::{OrderLinks, OrderStore};
 use orders_settings::BusinessStore;
+use storefront_token::Claims;
+use storefront_types::CallContext;
 
 use crate::{checkout::Checkouts, return_urls::ReturnOrigins, session::Sessions};
 
@@ -16,4 +20,19 @@ pub struct App {
     pub links: OrderLinks,
     pub return_origins: ReturnOrigins,
     pub business: BusinessStore,
+}
+
+impl App {
+    /// For a request that an edge has forwarded for a shopper.
+    pub(crate) fn checkouts_for(
+        &self,
+        context: CallContext,
+        claims: &Claims,
+        headers: &HeaderMap,
+    ) -> Checkouts {
+        let mut checkouts = self.checkouts.with_context(context);
+        let asked_at = headers.get(ASKED_AT_HEADER);
+        checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
+        checkouts.for_shopper(claims)
+    }
 }

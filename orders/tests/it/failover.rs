@@ -171,6 +171,22 @@ async fn without_the_home_region_and_postgresql_a_shopper_starts_a_cart_and_buys
     .await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn a_delayed_change_loses_against_a_later_one_in_another_region() {
+    let regions = Regions::start().await;
+    regions.line.drop_packets();
+    let mugs = json!({"sku": "MUG", "quantity": 3});
+    let delayed = regions.away.post("/v1/cart/add", &mugs);
+    delayed.header("asked-at", "1000").await.expect(200);
+    change(&regions.away, "add", "LAMP", 5).await;
+
+    regions.line.heal();
+    until("both carts in one", async || {
+        units(&regions.at_home.cart().await) == "2 MUG, 5 LAMP"
+    })
+    .await;
+}
+
 mod nightly {
     use super::*;
 

@@ -7,7 +7,7 @@ use std::{
 
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode, header};
-use orders_api::{ASKED_AT_HEADER, EARLIER_ATTEMPT_HEADER, paths};
+use orders_api::{EARLIER_ATTEMPT_HEADER, paths};
 pub use storefront_edge_traffic::checkout_retries::DEADLINE;
 use storefront_edge_traffic::{
     checkout_retries::{self, Attempt, Unanswered},
@@ -39,7 +39,6 @@ pub async fn checkout(
         return Err(Problem::new(ProblemType::Unauthenticated).detail(detail));
     };
     headers.remove(EARLIER_ATTEMPT_HEADER);
-    headers.remove(ASKED_AT_HEADER);
     let asked_at = Instant::now();
     let ticket = headers.remove(WAITING_TICKET);
     let turn = match shop
@@ -143,16 +142,9 @@ async fn send<'a>(
     let ask = |instance: Target<'a>, attempt: Attempt| {
         let body = body.clone();
         async move {
-            let mut headers = headers.clone();
+            let mut headers = shop.with_asked_at(headers, instance, asked_at);
             if attempt.follows_another {
                 headers.insert(EARLIER_ATTEMPT_HEADER, HeaderValue::from(1));
-            }
-            if let Some(ms) = shop
-                .upstream
-                .health(instance.instance)
-                .clock_ms_at(asked_at)
-            {
-                headers.insert(ASKED_AT_HEADER, ms.into());
             }
             let target = (Method::POST, paths::CHECKOUT);
             let call =

@@ -1,15 +1,19 @@
 //! The services behind the edge, and requests to `orders` in the shopper's home region.
 
-use std::{pin::pin, sync::Arc, time::Duration};
+use std::{
+    pin::pin,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 use bytes::Bytes;
 use http::{HeaderMap, Method};
-use orders_api::paths;
+use orders_api::{ASKED_AT_HEADER, paths};
 use storefront_edge_traffic::{
     attempt_limiter::AttemptLimiter,
     region_address::RegionAddress,
     service::Service,
-    upstream::{Answer, Repeat, Upstream, UpstreamError},
+    upstream::{Answer, Repeat, Target, Upstream, UpstreamError},
     waiting_room::WaitingRoom,
 };
 use storefront_types::{CallContext, Problem, ProblemType, Region};
@@ -98,6 +102,22 @@ impl Storefront {
         Ok(answer)
     }
 
+    /// Tells an instance when the request arrived. So one that waits there, such as in a paused process,
+    /// loses against the shopper's later ones.
+    pub(crate) fn with_asked_at(
+        &self,
+        headers: &HeaderMap,
+        target: Target<'_>,
+        asked_at: Instant,
+    ) -> HeaderMap {
+        let mut headers = headers.clone();
+        match self.upstream.health(target.instance).clock_ms_at(asked_at) {
+            Some(ms) => headers.insert(ASKED_AT_HEADER, ms.into()),
+            None => headers.remove(ASKED_AT_HEADER),
+        };
+        headers
+    }
+
     /// Asks another region only if the preferred one does not answer.
     async fn ask_any_orders(
         &self,
@@ -120,15 +140,16 @@ impl Storefront {
             paths::QUOTE | paths::ESTIMATE => QUOTE_TIMEOUT,
             _ => ORDERS_TIMEOUT,
         };
+        let asked_at = Instant::now();
         let ask = |instance| {
-            self.upstream.call(
-                context,
-                instance,
-                target.clone(),
-                headers,
-                body.clone(),
-                timeout,
-            )
+            let headers = self.with_asked_at(headers, instance, asked_at);
+            let target = target.clone();
+            let body = body.clone();
+            async move {
+                self.upstream
+                    .call(context, instance, target, &headers, body, timeout)
+                    .await
+            }
         };
         let answer = self.upstream.first_answer(&instances, repeat, ask).await;
         answer.map_err(|error| match error {

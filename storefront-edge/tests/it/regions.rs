@@ -229,3 +229,25 @@ async fn a_region_is_healthy_while_it_reaches_an_instance_that_sells_and_is_not_
         "a cart moves only to an instance that is steady"
     );
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cart_change_has_its_arrival_by_the_clock_of_its_instance() {
+    const ADD: &str = "/v1/cart/add";
+    const DAY_MS: i64 = 86_400_000;
+    let orders = Scripted::start(|_| async { plain(200, "{}") }).await;
+    let catalog = catalog(|_| async { plain(404, "") }).await;
+    let edge = Edge::start(&catalog, &[&orders], &[], &[]).await;
+    let asked_at = async || {
+        let add = edge.request(http::Method::POST, ADD).body("{}");
+        add.header("asked-at", "1").await.expect(200);
+        let asked = orders.asked(ADD).pop().unwrap();
+        asked.header("asked-at").parse::<i64>().ok()
+    };
+    assert_eq!(asked_at().await, None);
+    orders.report(Report {
+        now_ms: Some(DAY_MS),
+        ..report("eu", 1)
+    });
+    let stamped = test_support::eventually("a probe", asked_at).await;
+    assert!((DAY_MS / 2..2 * DAY_MS).contains(&stamped), "{stamped}");
+}

@@ -151,6 +151,19 @@ impl Carts {
         outdated.is_some()
     }
 
+    /// For rows that end no doubt. The guest's may still have changes from another region, and the cart
+    /// moves only once, also if PostgreSQL does not answer.
+    pub(crate) async fn catch_up(&self, guest: &Owner, rows: &SignInRows) {
+        if let Some(row) = rows.guest.as_ref().filter(|_| !self.is_away(guest))
+            && let Ok(Some(live)) = self.redis.read(guest.shopper).await
+            && row.version > live.base
+        {
+            let synced_at = live.record.synced_at_ms;
+            self.sync_with(guest.shopper, Some(&live), Some(row.clone()), synced_at)
+                .await;
+        }
+    }
+
     /// Brings the rows into Redis. If that fails, the carts read their rows as usual.
     pub(crate) async fn adopt(&self, guest: &Owner, account: &Owner, rows: &SignInRows) {
         let read_at_ms = rows.read_at_ms.min(self.clock.now_ms());

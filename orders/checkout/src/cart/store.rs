@@ -94,8 +94,8 @@ pub struct Carts {
     pub clock: Arc<dyn Clock>,
     pub region: Region,
     is_of_new_guest: bool,
-    /// When the request arrived, if the shopper sent it. Such a request reaches another region only in a
-    /// failover.
+    /// When the request arrived at the edge, if the shopper sent it. Such a request reaches another region
+    /// only in a failover.
     pub(crate) shopper_asked_at: Option<i64>,
     /// The guest who has signed in to the shopper's session lately.
     pub(crate) recent_guest: Option<ShopperId>,
@@ -145,8 +145,9 @@ impl Carts {
         }
     }
 
-    pub(crate) fn begin_shopper_request(&mut self) {
-        self.shopper_asked_at = Some(self.clock.now_ms());
+    pub(crate) fn begin_shopper_request(&mut self, asked_at_ms: Option<i64>) {
+        let now = self.clock.now_ms();
+        self.shopper_asked_at = Some(asked_at_ms.map_or(now, |at| at.min(now)));
         self.compared = Some(Arc::default());
     }
 
@@ -554,13 +555,15 @@ impl Carts {
     }
 
     /// Returns whether a view must be stored. Without PostgreSQL, each cart stores one, so that a
-    /// later merge knows that the shopper saw this copy too.
+    /// later merge knows that the shopper saw this copy too. So does an empty copy outside the home
+    /// region's Redis, which may have unsaved lines.
     pub(crate) fn needs_view(&self, owner: &Owner, cart: &CartRecord) -> bool {
         let failovers = *self.failovers();
         let is_unchecked = cart.away.is_none()
             && !failovers.has_lease(self.clock.now_ms())
             && cart.synced_at_ms.max(cart.seen_at()) <= failovers.polled_at;
-        !cart.lines.is_empty() && (is_unchecked || !self.has_seen(owner, cart))
+        let matters = !cart.lines.is_empty() || cart.away.is_some();
+        matters && (is_unchecked || !self.has_seen(owner, cart))
     }
 
     /// Returns whether PostgreSQL may know more about a cart.

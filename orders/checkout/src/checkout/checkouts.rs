@@ -182,7 +182,7 @@ impl Checkouts {
     /// customers.
     pub fn for_shopper(mut self, claims: &Claims) -> Self {
         self.quotes.customer = (claims.kind == Kind::Shopper).then_some(claims.sub);
-        self.carts.begin_shopper_request();
+        self.carts.begin_shopper_request(self.asked_at_ms);
         self.carts.recent_guest = claims.recent_guest(self.carts.clock.date());
         self
     }

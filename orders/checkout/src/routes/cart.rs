@@ -84,7 +84,7 @@ pub(super) async fn show(
     let cart = match app.sessions.of(&headers)? {
         Some(claims) => {
             let owner = Owner::from(&*claims);
-            let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+            let mut checkouts = app.checkouts_for(context, &claims, &headers);
             let cart = checkouts.current(&owner, wanted).await?;
             let shown = checkouts.show(&owner, &cart).await;
             checkouts.with_stock(shown).await
@@ -132,7 +132,7 @@ pub(super) async fn add(
         Some(currency) => quote.in_currency(currency),
         None => quote,
     };
-    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context, &claims, &headers);
     let cart = checkouts
         .add_once(&owner, &quote, quantity.get(), currency, addition.as_ref())
         .await?;
@@ -155,7 +155,7 @@ pub(crate) async fn update(
 ) -> Answer {
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context, &claims, &headers);
     let shown = checkouts.update(&owner, &sku, quantity).await?;
     Ok(private(StatusCode::OK, &checkouts.with_stock(shown).await))
 }
@@ -171,7 +171,7 @@ pub(super) async fn remove(
 ) -> Answer {
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context, &claims, &headers);
     let shown = checkouts.update(&owner, &body.sku, 0).await?;
     Ok(private(StatusCode::OK, &shown))
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, HeaderValue, header};
-use orders_api::{ASKED_AT_HEADER, Order, RESPOND_ASYNC, WANTS_NEWS_HEADER};
+use orders_api::{Order, RESPOND_ASYNC, WANTS_NEWS_HEADER};
 use orders_http::{client, idempotency_key};
 use storefront_service::{Context, ProblemResponse, StrictJson, invalid};
 use storefront_types::{IdempotencyKey, Problem};
@@ -50,13 +50,11 @@ pub(super) async fn checkout(
     let origins = &app.return_origins;
     let urls = origins.allow(&context, return_url.as_deref(), cancel_url.as_deref());
     let urls = Box::pin(urls).await.map_err(|refusal| refusal.0);
-    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context, &claims, &headers);
     checkouts.services.network = client(&headers);
     checkouts.language = language(&headers);
     checkouts.wants_news = wants_news;
     checkouts.time_zone = Some(app.business.zone());
-    let asked_at = headers.get(ASKED_AT_HEADER);
-    checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
     let responds_async = prefers_async(&headers);
     checkouts.responds_async = responds_async;
     // The state of a checkout is large, and each wrapper would hold a copy.

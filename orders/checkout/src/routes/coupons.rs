@@ -40,7 +40,7 @@ pub(super) async fn add(
     if code.is_empty() || clean::length(&code) > MAX_CODE {
         return Err(invalid_field("code", messages::invalid_length(64)));
     }
-    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context, &claims, &headers);
     match checkouts.add_code(&owner, &code).await {
         Ok(cart) => Ok(private(
             StatusCode::OK,
@@ -80,7 +80,7 @@ pub(super) async fn remove(
 ) -> Answer {
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context, &claims, &headers);
     match checkouts.remove_code(&owner, &code).await {
         Ok(cart) => Ok(private(
             StatusCode::OK,
@@ -107,7 +107,7 @@ pub(super) async fn quote(
         place.country,
         place.region.as_deref(),
     )?;
-    let mut checkouts = app.checkouts.with_context(context).for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context, &claims, &headers);
     let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await?;
     match checkouts.quote_response(&owner, cart, request).await {
         Ok(quote) => Ok(private(StatusCode::OK, &quote)),

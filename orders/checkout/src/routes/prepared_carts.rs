@@ -124,10 +124,7 @@ pub(super) async fn fill(
 ) -> Answer {
     let claims = app.sessions.needed(&headers)?;
     let owner = Owner::from(&*claims);
-    let mut checkouts = app
-        .checkouts
-        .with_context(context.clone())
-        .for_shopper(&claims);
+    let mut checkouts = app.checkouts_for(context.clone(), &claims, &headers);
     // It takes out what an unfinished checkout has bought.
     let current = async { Ok(checkouts.current(&owner, WantedCurrency::AsItIs).await?) };
     let (quotes, _) = tokio::try_join!(prices(&app, &context, &request.lines), current)?;

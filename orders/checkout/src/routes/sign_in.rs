@@ -76,7 +76,7 @@ pub(super) async fn join(
     }): StrictJson<JoinRequest>,
 ) -> Result<Response, ProblemResponse> {
     let (guest, account) = guest_and_account(&app, &headers, &guest_token)?;
-    let checkouts = app.checkouts.with_context(context).for_shopper(&account);
+    let checkouts = app.checkouts_for(context, &account, &headers);
     let owner = Owner::from(&*account);
     let prepared = prepared(&headers);
     metrics::counter!("orders_sign_ins_total", "prepared" => prepared.is_some().to_string())

@@ -113,11 +113,14 @@ impl Checkouts {
             // The provider's time would outdate the rows.
             tokio::spawn(async move { services.clear_up(id).await });
         }
-        let prepared = prepared.filter(|prepared| self.carts.trusts(&prepared.rows));
-        let rows = prepared.map(|prepared| &prepared.rows);
-        if let Some(rows) = rows {
-            self.carts.adopt(guest, account, rows).await;
+        let trusted = prepared.filter(|prepared| self.carts.trusts(&prepared.rows));
+        match (trusted, prepared) {
+            (Some(prepared), _) => self.carts.adopt(guest, account, &prepared.rows).await,
+            (None, Some(prepared)) => self.carts.catch_up(guest, &prepared.rows).await,
+            (None, None) => {}
         }
+        let prepared = trusted;
+        let rows = prepared.map(|prepared| &prepared.rows);
         let mut of_guest = self.carts.clone();
         // The guest may have another home region than the account, which is no failover.
         of_guest.shopper_asked_at = None;
