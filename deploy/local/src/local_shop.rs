@@ -106,6 +106,14 @@ impl LocalShop {
         Ok(variables)
     }
 
+    /// Empty for a demo, and for settings with a mistake.
+    pub(crate) fn payment_variables(&self) -> Variables {
+        match &self.settings {
+            Some(Ok(settings)) => settings.payment_variables(&self.secrets),
+            _ => Variables::new(),
+        }
+    }
+
     fn variables_of_demo(&self) -> Variables {
         let first = |kind| self.topology.http_of(kind).into_iter().next();
         let mut variables = Variables::new();

@@ -197,7 +197,7 @@ pub(crate) fn check_backups(settings: &Settings) -> anyhow::Result<()> {
         .and_then(|()| Ok(rustix::fs::access(folder, rustix::fs::Access::WRITE_OK)?));
     if let Err(error) = writable {
         let what = format!(
-            "is {}, where the shop cannot write: {error}",
+            "is {}, where the shop cannot write: {error}. Under systemd, add the folder to ReadWritePaths of the unit",
             folder.display()
         );
         bail!("{}", settings.mistake("BACKUP_DIR", what));

@@ -74,15 +74,23 @@ const TLS: Group = Group {
     ],
 };
 
+const PAYMENTS: Group = Group {
+    flags: &["--payments", "--payment-url", "--payment-key-file"],
+    variables: &["PAYMENTS", "PAYMENT_URL", "PAYMENT_KEY_FILE"],
+};
+
+/// With these, `chaos` does not mean a local shop.
+const SITE: Group = Group {
+    flags: &["--site", "--topology"],
+    variables: &[],
+};
+
 const GROUPS: [Group; 7] = [
     DATABASE,
     ENDPOINTS,
     INVENTORY,
     TLS,
-    Group {
-        flags: &["--payments", "--payment-url", "--payment-key-file"],
-        variables: &["PAYMENTS", "PAYMENT_URL", "PAYMENT_KEY_FILE"],
-    },
+    PAYMENTS,
     Group {
         flags: &["--shop-url"],
         variables: &["SHOP_URL"],
@@ -229,6 +237,20 @@ impl<'a> Call<'a> {
         }
     }
 
+    /// `chaos audit` finds the stores itself, or says why not. But only the shop's settings name its
+    /// payment provider.
+    fn variables_of_audit(&self) -> Variables {
+        let others = [PAYMENTS, INVENTORY, SITE];
+        if others.iter().any(|group| self.given(group).is_some()) {
+            return Variables::new();
+        }
+        let name = self.flags("--name").pop();
+        let name = name.as_ref().map_or(shops::DEFAULT, |(_, name)| name);
+        let shop = LocalShop::open(name);
+        shop.map(|shop| shop.payment_variables())
+            .unwrap_or_default()
+    }
+
     /// Returns only after a failure.
     fn exec(self, variables: Variables) -> anyhow::Result<u8> {
         let program = match installed() {
@@ -252,11 +274,12 @@ impl<'a> Call<'a> {
 /// Starts this process again if it is a tool that needs the variables of the local shop. Otherwise it
 /// returns.
 pub fn continue_with_local_shop(program: &str) -> anyhow::Result<()> {
-    if !TOOLS.contains(&program) {
-        return Ok(());
-    }
     let mut call = Call::new(program, env::args_os().skip(1).collect());
-    let variables = call.prepare()?;
+    let variables = match program {
+        "chaos" if call.begins_with(&["audit"]) => call.variables_of_audit(),
+        _ if TOOLS.contains(&program) => call.prepare()?,
+        _ => return Ok(()),
+    };
     if call.name.is_some() || !variables.is_empty() {
         call.exec(variables)?;
     }

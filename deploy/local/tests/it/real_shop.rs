@@ -230,7 +230,11 @@ pub(crate) async fn opens_a_shop(program: &Path) {
     user.is_healthy().await;
     browser.sign_in_again();
     browser.finds_the_sale(&order);
-    user.succeeds("chaos audit");
+    let skipped = "skipped the payment provider";
+    let audit = user.succeeds("chaos audit");
+    assert!(!audit.contains(skipped), "{audit}");
+    let audit = user.succeeds("chaos audit --payments none");
+    assert!(audit.contains(skipped), "{audit}");
     gives_up_stripe(&user).await;
 
     user.succeeds("down");
