@@ -22,7 +22,7 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(300);
 
 /// Creates a pool that connects at its first use.
 pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {
-    database::pool(url, "accounts", LIMITS).map(Pool::from)
+    database::service_pool(url, "accounts", LIMITS, &[])
 }
 
 pub(crate) async fn migrate(pool: &Pool) -> Result<(), MigrateError> {

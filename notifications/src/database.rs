@@ -22,7 +22,7 @@ pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {
         ("enable_parallel_append", "off"),
         ("jit", "off"),
     ];
-    database::pool_with(url, "notifications", LIMITS, &plans).map(Pool::from)
+    database::service_pool(url, "notifications", LIMITS, &plans)
 }
 
 pub(crate) async fn migrate(pool: &Pool) -> Result<(), MigrateError> {

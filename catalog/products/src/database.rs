@@ -22,7 +22,7 @@ pub fn pool(url: &str) -> Result<Pool, sqlx::Error> {
     // A search notes which of a million products have a word. With less memory, it notes only their
     // pages, and reads all products there.
     let memory = ("work_mem", "32MB");
-    database::pool_with(url, "catalog", LIMITS, &[no_compiler, memory]).map(Pool::from)
+    database::service_pool(url, "catalog", LIMITS, &[no_compiler, memory])
 }
 
 pub async fn migrate(pool: &Pool) -> Result<(), MigrateError> {

@@ -348,7 +348,7 @@ pub const WANTS_NEWS_HEADER: &str = "wants-news";
 /// On a checkout from an edge: an earlier attempt got no clear answer, and may still buy the cart.
 pub const EARLIER_ATTEMPT_HEADER: &str = "earlier-attempt";
 
-/// On a checkout from an edge: when it got the request, in Unix milliseconds by the receiver's clock.
+/// On a request from an edge: when the edge got it, in Unix milliseconds by the receiver's clock.
 pub const ASKED_AT_HEADER: &str = "asked-at";
 
 /// What `orders` beside the primary has done for a sign-in. `accounts` and the edge pass it on to

@@ -13,7 +13,7 @@ use sqlx::{
     postgres::{PgConnectOptions, PgQueryResult, PgRow, PgStatement, PgTypeInfo},
 };
 use storefront_service::database::{
-    Held, Pool, ReturnLimit, Session, Transaction, pool_options, refuse_standby,
+    HANDSHAKE_TIMEOUT, Held, Pool, ReturnLimit, Session, Transaction, pool_options, refuse_standby,
 };
 use tokio::{task::JoinHandle, time::timeout};
 
@@ -66,11 +66,13 @@ impl Connections {
     /// Creates a pool that connects at its first use.
     pub fn new(options: PgConnectOptions, session: Session) -> Self {
         let pool = pool_options(session)
-            .acquire_timeout(ACQUIRE_TIMEOUT)
+            .acquire_timeout(HANDSHAKE_TIMEOUT)
             .before_acquire(|connection, metadata| Box::pin(is_usable(connection, metadata)));
         let [sale, after_sale] = [MAX_CONNECTIONS, AFTER_SALE_CONNECTIONS].map(|most| {
             let pool = pool.clone().max_connections(most);
-            Pool::new(pool.connect_lazy_with(options.clone()), RETURN).warm_for(WARM_FOR)
+            Pool::new(pool.connect_lazy_with(options.clone()), RETURN)
+                .acquire_timeout(ACQUIRE_TIMEOUT)
+                .warm_for(WARM_FOR)
         });
         Self { sale, after_sale }
     }

@@ -5,9 +5,9 @@ use std::{sync::Arc, time::Duration};
 
 use serde_json::json;
 use sqlx::postgres::PgPoolOptions;
-use storefront_service::database::{Pool, PoolLimits, ReturnLimit};
+use storefront_service::database::{Pool, PoolLimits, ReturnLimit, service_pool};
 use test_support::{Client, Proxy, ServiceProcess, Shopper, eventually, until};
-use tokio::time::timeout;
+use tokio::{sync::Semaphore, time::timeout};
 
 use super::running::{Running, new_guest};
 
@@ -135,8 +135,7 @@ async fn the_pool_of_the_other_services_replaces_connections_that_a_network_fail
         patience: Duration::from_secs(1),
         statement: None,
     };
-    let pool = storefront_service::database::pool(&proxy.url(&direct), "test", limits).unwrap();
-    let pool = Pool::from(pool);
+    let pool = service_pool(&proxy.url(&direct), "test", limits, &[]).unwrap();
     let ask = async || sqlx::query("select 1").execute(&pool).await;
     ask().await.unwrap();
     // Without its probes, PostgreSQL would keep the locks of the abandoned session for two hours.
@@ -172,6 +171,36 @@ async fn a_connection_that_dies_while_it_returns_frees_its_slot() {
     let pool = Pool::new(pool, limit);
     pool.begin().await.unwrap().commit().await.unwrap();
     until("a free slot", async || pool.inner().size() == 0).await;
+}
+
+/// A starved server finishes the first handshake after its caller has given up, and no later one.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_pool_keeps_a_connection_whose_handshake_outlasts_the_acquire_timeout() {
+    let direct = test_support::database("late_handshake").await;
+    let server = Proxy::to(&direct).await.address;
+    let handshakes = Arc::new(Semaphore::new(0));
+    let waiting = handshakes.clone();
+    let starved = Proxy::resolving(move || {
+        let waiting = waiting.clone();
+        async move {
+            waiting.acquire().await.ok()?.forget();
+            Some(server.to_string())
+        }
+    });
+    let limits = PoolLimits {
+        connections: 4,
+        patience: Duration::from_millis(200),
+        statement: None,
+    };
+    let pool = service_pool(&starved.await.url(&direct), "test", limits, &[]).unwrap();
+    let ask = async || sqlx::query("select 1").execute(&pool).await;
+    let given_up = ask().await;
+    assert!(
+        matches!(given_up, Err(sqlx::Error::PoolTimedOut)),
+        "{given_up:?}"
+    );
+    handshakes.add_permits(1);
+    eventually("the first connection", async || ask().await.ok()).await;
 }
 
 /// On a starved machine, each handshake takes longer than a request may wait.

@@ -27,6 +27,12 @@ const PING_AFTER: Duration = Duration::from_secs(1);
 /// longer for the handshake than a request may take.
 pub const CONNECT_LIMIT: Duration = Duration::from_secs(10);
 
+/// The acquire timeout of the pool inside a [`Pool`], for the handshakes that outlast their callers.
+pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// Longest wait of a migration for a connection of its pool, which hides why the server refuses.
+const MIGRATION_ACQUIRE_TIMEOUT: Duration = Duration::from_secs(2);
+
 /// Pause between two attempts to migrate the schema.
 const RETRY: Duration = Duration::from_secs(1);
 
@@ -98,8 +104,20 @@ impl Session {
     }
 }
 
+/// Creates the pool of a service, with more `settings` for each [`Session`].
+pub fn service_pool(
+    url: &str,
+    service: &str,
+    limits: PoolLimits,
+    settings: &[(&str, &str)],
+) -> Result<Pool, sqlx::Error> {
+    let patience = HANDSHAKE_TIMEOUT;
+    let inner = pool_with(url, service, PoolLimits { patience, ..limits }, settings)?;
+    Ok(Pool::from(inner).acquire_timeout(limits.patience))
+}
+
 /// Creates a pool that connects at its first use. PostgreSQL shows the name of the service beside
-/// its connections. Services wrap it in a [`Pool`].
+/// its connections. Services use [`service_pool`].
 pub fn pool(url: &str, service: &str, limits: PoolLimits) -> Result<PgPool, sqlx::Error> {
     pool_with(url, service, limits, &[])
 }
@@ -181,9 +199,9 @@ pub async fn migrate(pool: &PgPool, mut migrations: Migrator) -> Result<(), Migr
     // During a rolling upgrade, an older instance may restart after a newer one has migrated the
     // schema.
     let migrations = migrations.set_ignore_missing(true);
-    match pool.acquire().await {
+    let acquired = tokio::time::timeout(MIGRATION_ACQUIRE_TIMEOUT, pool.acquire()).await;
+    match acquired.unwrap_or(Err(sqlx::Error::PoolTimedOut)) {
         Ok(mut connection) => migrations.run_direct(None, &mut *connection, false).await,
-        // The pool abandons a handshake that takes longer than a request may wait.
         Err(sqlx::Error::PoolTimedOut) => {
             let options = pool.connect_options();
             let mut connection = connect_patiently(&options).await?;

@@ -7,18 +7,23 @@
 
 use std::{
     ops::{Deref, DerefMut},
+    pin::pin,
     sync::Arc,
     time::Duration,
 };
 
-use futures_util::{FutureExt, TryStreamExt, future::BoxFuture, stream::BoxStream};
+use futures_util::{FutureExt, TryFutureExt, TryStreamExt, future::BoxFuture, stream::BoxStream};
 use sqlx::{
     Describe, Either, Error, Execute, Executor, PgConnection, PgPool, Postgres, SqlStr,
     pool::PoolConnection,
     postgres::{PgQueryResult, PgRow, PgStatement, PgTransactionManager, PgTypeInfo},
 };
 use sqlx_core::{transaction::TransactionManager, try_stream};
-use tokio::{runtime::Handle, time::timeout};
+use tokio::{
+    runtime::Handle,
+    sync::{Semaphore, oneshot},
+    time::timeout,
+};
 
 use super::{
     attempt::Attempt,
@@ -48,6 +53,10 @@ pub struct Pool {
     inner: PgPool,
     limit: ReturnLimit,
     warm: Option<Arc<Warm<Held>>>,
+    acquire_timeout: Duration,
+    /// A permit for each handshake that may outlast the acquire timeout. They are a quarter of the
+    /// slots, because a network that drops packets keeps such a slot even after it has healed.
+    late_handshakes: Arc<Semaphore>,
 }
 
 /// A connection that returns to the pool when this value is dropped.
@@ -78,8 +87,24 @@ impl From<PgPool> for Pool {
 impl Pool {
     /// Checks each connection after each use, unless [`Self::warm_for`] follows.
     pub fn new(inner: PgPool, limit: ReturnLimit) -> Self {
-        let warm = None;
-        Self { inner, limit, warm }
+        let options = inner.options();
+        let late_handshakes = options.get_max_connections() as usize / 4;
+        Self {
+            acquire_timeout: options.get_acquire_timeout(),
+            late_handshakes: Arc::new(Semaphore::new(late_handshakes)),
+            warm: None,
+            inner,
+            limit,
+        }
+    }
+
+    /// Lets callers wait only this long. A few handshakes continue until the timeout of the inner pool.
+    /// Otherwise, clients would abandon and repeat each handshake with a starved server, and keep it down.
+    pub fn acquire_timeout(self, acquire_timeout: Duration) -> Self {
+        Self {
+            acquire_timeout,
+            ..self
+        }
     }
 
     /// Reuses a connection unchecked for this long after a successful statement or commit.
@@ -120,7 +145,9 @@ impl Pool {
     fn take(&self, prefers_warm: bool) -> BoxFuture<'_, Result<Held, Error>> {
         let checked = self.acquire_checked().boxed();
         match &self.warm {
-            Some(warm) => warm.take(prefers_warm, checked).boxed(),
+            Some(warm) => timeout(self.acquire_timeout, warm.take(prefers_warm, checked))
+                .map(|taken| taken.unwrap_or(Err(Error::PoolTimedOut)))
+                .boxed(),
             None => checked,
         }
     }
@@ -130,14 +157,23 @@ impl Pool {
     /// A new connection is completed even if the caller gives up. Otherwise, a busy service could
     /// never fill its pool again after an outage.
     pub async fn acquire_checked(&self) -> Result<Held, Error> {
-        let limit = self.limit;
+        let (limit, acquire_timeout) = (self.limit, self.acquire_timeout);
+        let late_handshakes = self.late_handshakes.clone();
         let connection = self.inner.acquire();
-        let held = tokio::spawn(async move {
-            let connection = connection.await?;
-            Ok(Held { connection, limit })
+        let (caller, held) = oneshot::channel();
+        tokio::spawn(async move {
+            let mut opening = pin!(connection.map_ok(|connection| Held { connection, limit }));
+            match timeout(acquire_timeout, &mut opening).await {
+                Ok(held) => drop(caller.send(held)),
+                Err(_) => {
+                    drop(caller);
+                    if let Ok(_permit) = late_handshakes.try_acquire() {
+                        drop(opening.await);
+                    }
+                }
+            }
         });
-        held.await
-            .map_err(|error| Error::Io(std::io::Error::other(error)))?
+        held.await.unwrap_or(Err(Error::PoolTimedOut))
     }
 
     pub async fn begin(&self) -> Result<Transaction, Error> {

@@ -58,36 +58,32 @@ impl<C> Warm<C> {
         warm
     }
 
-    /// Without `prefers_warm`, takes a warm connection only if `checked` has none.
+    /// Without `prefers_warm`, takes a warm connection only if `checked` has none. The caller sets the
+    /// timeout.
     pub(super) async fn take(
         &self,
         prefers_warm: bool,
         checked: BoxFuture<'_, Result<C, Error>>,
     ) -> Result<C, Error> {
-        let taken = async {
-            let turn = self.queue.lock().await;
-            let _claim = loop {
-                let has_room = self.has_room();
-                if let Some((held, _)) = self.connections().pop_if(|_| prefers_warm || !has_room) {
-                    return Ok(held);
-                }
-                if has_room {
-                    break self.claims.clone();
-                }
-                let _ = timeout(POLL_INTERVAL, self.kept.notified()).await;
-            };
-            drop(turn);
-            // From another continent, a new connection takes seven round trips, and a busy one is
-            // free after one. The new one then goes to the pool.
-            tokio::select! {
-                biased;
-                held = checked => held,
-                held = self.next(), if prefers_warm => Ok(held),
+        let turn = self.queue.lock().await;
+        let _claim = loop {
+            let has_room = self.has_room();
+            if let Some((held, _)) = self.connections().pop_if(|_| prefers_warm || !has_room) {
+                return Ok(held);
             }
+            if has_room {
+                break self.claims.clone();
+            }
+            let _ = timeout(POLL_INTERVAL, self.kept.notified()).await;
         };
-        timeout(self.pool.options().get_acquire_timeout(), taken)
-            .await
-            .unwrap_or(Err(Error::PoolTimedOut))
+        drop(turn);
+        // From another continent, a new connection takes seven round trips, and a busy one is
+        // free after one. The new one then goes to the pool.
+        tokio::select! {
+            biased;
+            held = checked => held,
+            held = self.next(), if prefers_warm => Ok(held),
+        }
     }
 
     async fn next(&self) -> C {
