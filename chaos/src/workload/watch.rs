@@ -3,18 +3,23 @@
 
 use std::{collections::VecDeque, time::Duration};
 
-use futures_util::future::join_all;
+use futures_util::future::{join, join_all};
 use inventory_api::{ClusterView, InventoryClient};
 use tokio::sync::watch;
 
 use super::{Meter, leader};
 use crate::run::{LeaderTerm, Replicas};
 
-/// Pause between two polls. It limits the precision of the times in a report.
-const PAUSE: Duration = Duration::from_millis(50);
+/// Pause between two polls for the leader. It limits the precision of the times in a report.
+const LEADER_PAUSE: Duration = Duration::from_millis(50);
 
-/// Timeout of one poll.
-const DEADLINE: Duration = Duration::from_millis(200);
+/// Short, so that a silent node does not delay the news of an election.
+const LEADER_DEADLINE: Duration = Duration::from_millis(200);
+
+const REPLICAS_PAUSE: Duration = Duration::from_millis(200);
+
+/// Every node must respond, also from another continent.
+const REPLICAS_DEADLINE: Duration = Duration::from_millis(WITHIN_MS);
 
 /// A replica is in sync if it has applied what the newest log had this long ago.
 const WITHIN_MS: u64 = 1_000;
@@ -22,28 +27,38 @@ const WITHIN_MS: u64 = 1_000;
 /// Limit for the recorded changes. A run has far fewer elections.
 const MAX_CHANGES: usize = 10_000;
 
-/// Polls until `end` is true. `nodes` has the name, the address and a client for each node.
+/// The name, the address and a client of a node.
+type Node = (String, String, InventoryClient);
+
+/// Polls until `end` is true.
 pub(super) async fn inventory(
-    nodes: Vec<(String, String, InventoryClient)>,
+    nodes: Vec<Node>,
     meter: &Meter,
-    mut end: watch::Receiver<bool>,
+    end: watch::Receiver<bool>,
 ) -> (Vec<LeaderTerm>, Vec<Replicas>) {
+    let now_ms = || meter.now() / 1_000_000;
+    join(
+        leader_terms(&nodes, now_ms, &end),
+        replicas(&nodes, now_ms, &end),
+    )
+    .await
+}
+
+async fn poll_all(nodes: &[Node], deadline: Duration) -> Vec<leader::Poll<'_>> {
+    let polls = nodes
+        .iter()
+        .map(|(_, address, client)| leader::poll(client, address, deadline));
+    join_all(polls).await
+}
+
+async fn leader_terms(
+    nodes: &[Node],
+    now_ms: impl Fn() -> u64,
+    end: &watch::Receiver<bool>,
+) -> Vec<LeaderTerm> {
     let mut seen: Vec<LeaderTerm> = Vec::new();
-    let mut replicas: Vec<Replicas> = Vec::new();
-    let mut heads = Heads::default();
-    while !*end.borrow_and_update() && seen.len() < MAX_CHANGES && replicas.len() < MAX_CHANGES {
-        let at_ms = meter.now() / 1_000_000;
-        let polls = join_all(
-            nodes
-                .iter()
-                .map(|(_, address, client)| leader::poll(client, address, DEADLINE)),
-        )
-        .await;
-        let asked = Vec::from_iter(polls.iter().map(|poll| (poll.address, poll.view.clone())));
-        let in_sync = heads.in_sync(at_ms, &asked);
-        if replicas.last().is_none_or(|last| last.in_sync != in_sync) {
-            replicas.push(Replicas { at_ms, in_sync });
-        }
+    while !*end.borrow() && seen.len() < MAX_CHANGES {
+        let polls = poll_all(nodes, LEADER_DEADLINE).await;
         if let Some((term, address)) = leader::of(&polls) {
             let node = nodes.iter().find(|(_, of, _)| Some(of) == address);
             let leader = node.map(|(name, ..)| name.clone());
@@ -51,17 +66,36 @@ pub(super) async fn inventory(
                 .last()
                 .is_none_or(|last| (last.term, &last.leader) != (term, &leader))
             {
-                let at_ms = meter.now() / 1_000_000;
                 seen.push(LeaderTerm {
-                    at_ms,
+                    at_ms: now_ms(),
                     term,
                     leader,
                 });
             }
         }
-        tokio::time::sleep(PAUSE).await;
+        tokio::time::sleep(LEADER_PAUSE).await;
     }
-    (seen, replicas)
+    seen
+}
+
+async fn replicas(
+    nodes: &[Node],
+    now_ms: impl Fn() -> u64,
+    end: &watch::Receiver<bool>,
+) -> Vec<Replicas> {
+    let mut seen: Vec<Replicas> = Vec::new();
+    let mut heads = Heads::default();
+    while !*end.borrow() && seen.len() < MAX_CHANGES {
+        let at_ms = now_ms();
+        let polls = poll_all(nodes, REPLICAS_DEADLINE).await;
+        let asked = Vec::from_iter(polls.into_iter().map(|poll| (poll.address, poll.view)));
+        let in_sync = heads.in_sync(at_ms, &asked);
+        if seen.last().is_none_or(|last| last.in_sync != in_sync) {
+            seen.push(Replicas { at_ms, in_sync });
+        }
+        tokio::time::sleep(REPLICAS_PAUSE).await;
+    }
+    seen
 }
 
 /// The last index of the newest log at each poll, for the time that a replica may be behind.
@@ -104,7 +138,15 @@ impl Heads {
 
 #[cfg(test)]
 mod tests {
+    use std::sync::{
+        Arc,
+        atomic::{AtomicU32, Ordering},
+    };
+
+    use axum::{Json, Router};
+    use futures_util::FutureExt;
     use inventory_api::{Member, MemberRole, NodeState};
+    use tokio::net::TcpListener;
 
     use super::*;
 
@@ -125,6 +167,26 @@ mod tests {
             last_log_index: last,
             applied_index: applied,
         })
+    }
+
+    #[tokio::test]
+    async fn a_node_on_another_continent_can_be_in_sync() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        let mut of_node = view(3, 10, 10).unwrap();
+        of_node.members[0].address.clone_from(&address);
+        let (end, ended) = watch::channel(false);
+        let polls = Arc::new(AtomicU32::new(0));
+        let respond = move || {
+            end.send_replace(polls.fetch_add(1, Ordering::Relaxed) > 0);
+            let round_trip = LEADER_DEADLINE + Duration::from_millis(20);
+            let of_node = of_node.clone();
+            tokio::time::sleep(round_trip).map(|()| Json(of_node))
+        };
+        tokio::spawn(axum::serve(listener, Router::new().fallback(respond)).into_future());
+        let client = InventoryClient::new(vec![address.clone()]);
+        let seen = replicas(&[("far".to_owned(), address, client)], || 0, &ended).await;
+        assert!(seen.iter().any(|replicas| replicas.in_sync), "{seen:?}");
     }
 
     #[test]
