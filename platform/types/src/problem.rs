@@ -51,8 +51,7 @@ problem_types! {
     InvalidIdempotencyKey = "invalid-idempotency-key", 400, "The Idempotency-Key is malformed";
     EmptyCart = "empty-cart", 400, "The cart is empty";
     Unauthenticated = "unauthenticated", 401, "A session is required";
-    /// The inventory holds nothing, and the shopper paid nothing. A retry with this key gets the
-    /// same response.
+    /// The inventory holds nothing, and the shopper paid nothing. Another method needs a new key.
     PaymentDeclined = "payment-declined", 402, "The payment was declined";
     /// `next_action` has the page on which the shopper confirms the payment. Afterwards, repeat the
     /// same request.
@@ -74,7 +73,7 @@ problem_types! {
     PriceChanged = "price-changed", 409, "A price has changed";
     /// `reason` says which condition of the discount the cart does not meet.
     CouponRefused = "coupon-refused", 409, "The code does not lower the price";
-    /// The request names a cart that was bought before. `order` is the order.
+    /// Reserved. No service sends it.
     AlreadyOrdered = "already-ordered", 409, "The cart was already bought";
     MixedCurrencies = "mixed-currencies", 409, "The cart has more than one currency";
     StaleCount = "stale-count", 409, "The stock has changed since it was counted";
@@ -172,7 +171,7 @@ pub struct Problem {
     pub invalid_params: Vec<InvalidParam>,
     /// The cart or order lines that caused the problem.
     pub lines: Vec<serde_json::Value>,
-    /// Further members of this type of problem, such as the order of `already-ordered`.
+    /// Further members of this type of problem, such as the quote of `price-changed`.
     pub members: serde_json::Map<String, serde_json::Value>,
 }
 
