@@ -55,6 +55,9 @@ const CHECK: Duration = Duration::from_secs(1);
 /// The jobs that it wakes react as late, unless their work comes with a notification.
 const WRITER_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
+/// Longest wait for the listener's connection. The pool may offer one that broke silently.
+const LISTENER_TIMEOUT: Duration = Duration::from_secs(5);
+
 /// Changed products loaded at once.
 const CHANGES: i64 = 2_000;
 
@@ -289,7 +292,12 @@ impl Indexer {
 
     /// Writes the index until another catalog has the lease.
     async fn write(&self, lost: &CancellationToken, job: &Job) -> anyhow::Result<()> {
-        let mut listener = PgListener::connect_with(self.pool.inner()).await?;
+        let listener = timeout(
+            LISTENER_TIMEOUT,
+            PgListener::connect_with(self.pool.inner()),
+        )
+        .await;
+        let mut listener = listener.unwrap_or(Err(sqlx::Error::PoolTimedOut))?;
         // Listen before the first read, so that no change falls between the two.
         listener.listen("catalog").await?;
         let log = load::log(&self.pool).await?;

@@ -31,7 +31,7 @@ pub const CONNECT_LIMIT: Duration = Duration::from_secs(10);
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// Longest wait of a migration for a connection of its pool, which hides why the server refuses.
-const MIGRATION_ACQUIRE_TIMEOUT: Duration = Duration::from_secs(2);
+const MIGRATION_ACQUIRE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Pause between two attempts to migrate the schema.
 const RETRY: Duration = Duration::from_secs(1);
@@ -214,7 +214,7 @@ pub async fn migrate(pool: &PgPool, mut migrations: Migrator) -> Result<(), Migr
 async fn connect_patiently(options: &PgConnectOptions) -> Result<PgConnection, sqlx::Error> {
     let opening = async {
         let mut connection = PgConnection::connect_with(options).await?;
-        refuse_standby(&mut connection).await?;
+        Session::new([]).begin(&mut connection).await?;
         Ok(connection)
     };
     let opened = tokio::time::timeout(CONNECT_LIMIT, opening).await;
