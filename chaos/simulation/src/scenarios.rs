@@ -680,3 +680,61 @@ async fn a_sign_in_without_postgresql_keeps_what_the_guest_has_changed_in_anothe
     guest.shop.world.wait_until(40_000).await;
     assert_eq!(units(&account.look(0).await), [("cup", 1)]);
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_eviction_during_a_sign_in_brings_no_removed_line_into_the_account() {
+    let moments = (0..400).step_by(40);
+    for (evicts_after_ms, has_result) in moments.flat_map(|ms| [(ms, false), (ms, true)]) {
+        let mut world = World::calm();
+        world.distance_ms = 40;
+        let shop = Shop::open(&Arc::new(world));
+        shop.world.wait_until(15_000).await;
+        let account = with_cart(&shop, "lamp").await;
+        let guest = with_cart(&shop, "cup").await;
+        let prepared = prepare_join(&guest, &account).await;
+        let (mut checkouts, owner) = guest.at(0);
+        let cup = Sku::parse("cup").unwrap();
+        checkouts.update(&owner, &cup, 0).await.unwrap();
+        let evict_after = async |ms| {
+            sleep(Duration::from_millis(ms)).await;
+            let redis = &shop.redis[Region::Home as usize];
+            redis.lock().unwrap().evict(|_| true);
+        };
+        evict_after(700).await;
+        let signs_in = async {
+            match has_result {
+                true => join(&guest, &account, prepared).await,
+                false => join_without_result(&guest, &account).await,
+            }
+        };
+        tokio::join!(signs_in, evict_after(evicts_after_ms));
+        evict_after(1_100).await;
+        assert_eq!(
+            units(&account.add(0, "lamp").await),
+            [("lamp", 2)],
+            "evicted after {evicts_after_ms} ms; with the result: {has_result}"
+        );
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn units_that_an_older_copy_brings_back_need_a_confirmation() {
+    let guest = Guest::facing(vec![down(Store::Postgres(Region::Home), 15_000, 25_000)]);
+    guest.add(0, "lamp").await;
+    guest.add(0, "lamp").await;
+    guest.shop.world.wait_until(18_000).await;
+    let (mut far, owner) = guest.at(2);
+    let lamp = Sku::parse("lamp").unwrap();
+    far.update(&owner, &lamp, 1).await.unwrap();
+    let order = guest.buy(2).await;
+    guest.shop.world.wait_until(22_000).await;
+    assert_eq!(guest.buy(0).await, order);
+    guest.shop.world.wait_until(30_000).await;
+    let (home, owner) = guest.at(0);
+    let refused = home.run(&owner, "new".parse().ok(), by_card()).await;
+    assert!(
+        matches!(refused, Err(NotBought::PriceChanged { .. })),
+        "{refused:?}"
+    );
+    assert_eq!(units(&guest.look(0).await), [("lamp", 1)]);
+}

@@ -1,6 +1,8 @@
 //! What a sign-in needs from PostgreSQL's rows. The instance beside the primary does this while the
 //! sign-in is there anyway, so the home region moves the cart without a crossing.
 
+use std::sync::Arc;
+
 use orders_db::DatabaseError;
 use serde::{Deserialize, Serialize};
 use storefront_types::ShopperId;
@@ -54,10 +56,27 @@ impl Carts {
         copy.away.is_none() && copy.synced_at_ms > self.redis.lost_data_at()
     }
 
+    /// For the account's side of a sign-in. Redis can evict that cart at any time, and each read of its
+    /// row must then ignore a backup that `guest` replaces.
+    pub(crate) fn receiving(&self, account: &Owner, guest: &CartRecord) -> Self {
+        let mut carts = self.clone();
+        carts.moving = (!self.is_away(account)).then(|| Arc::new(guest.clone()));
+        carts
+    }
+
+    /// An earlier attempt may have emptied the guest's cart. After a later loss, only the backup may have
+    /// its lines.
+    fn has_outdated_backup(&self, row: &CartRecord) -> bool {
+        let both = self.moving.as_ref().zip(row.guest_backup.as_ref());
+        both.is_some_and(|(guest, backup)| {
+            guest.has_changes_of(backup) && self.redis.lost_data_at() < guest.changed_at_ms()
+        })
+    }
+
     /// The row as this region's copy should join it. A copy that has lost nothing needs no backup, which
     /// may have lines that the guest had bought or removed by the sign-in.
     pub(super) fn row_for(&self, copy: Option<&CartRecord>, mut row: CartRecord) -> CartRecord {
-        if copy.is_some_and(|copy| self.is_whole(copy)) {
+        if copy.is_some_and(|copy| self.is_whole(copy)) || self.has_outdated_backup(&row) {
             row.guest_backup = None;
         }
         row.with_guest_restored()
@@ -121,10 +140,14 @@ impl Carts {
 
     /// For a sign-in whose rows have not arrived. Their backup may have lines that the guest has removed
     /// since, so this brings the account into Redis without it. Returns whether the row has such a backup.
-    pub(crate) async fn adopt_without_backup(&self, account: &Owner, guest: &CartRecord) -> bool {
-        if self.is_away(account) || guest.changed_at_ms() == 0 {
+    pub(crate) async fn adopt_without_backup(&self, account: &Owner) -> bool {
+        let Some(guest) = self
+            .moving
+            .as_ref()
+            .filter(|guest| guest.changed_at_ms() != 0)
+        else {
             return false;
-        }
+        };
         let live = match self.redis.read(account.shopper).await {
             // Such a copy ignores the backup, and its save replaces it.
             Ok(Some(live)) if !guest.lines.is_empty() && self.is_whole(&live.record) => {
@@ -134,21 +157,17 @@ impl Carts {
             Err(_) => return false,
         };
         let began = self.clock.now_ms();
-        let Ok(mut row) = self.rows.read(account.shopper).await else {
+        let Ok(row) = self.rows.read(account.shopper).await else {
             return false;
         };
-        // An earlier attempt has emptied the guest's cart. After a later loss, only the backup may have its lines.
-        let is_outdated = |backup: &mut Box<CartRecord>| {
-            guest.has_changes_of(backup) && self.redis.lost_data_at() < guest.changed_at_ms()
-        };
-        let outdated = row
-            .as_mut()
-            .and_then(|row| row.guest_backup.take_if(is_outdated));
+        let is_outdated = row
+            .as_ref()
+            .is_some_and(|row| self.has_outdated_backup(row));
         let copy = live.as_ref().map(|live| &live.record);
         let row = row.map(|row| self.row_for(copy, row));
         self.sync_with(account.shopper, live.as_ref(), row, began)
             .await;
-        outdated.is_some()
+        is_outdated
     }
 
     /// For rows that end no doubt. The guest's may still have changes from another region, and the cart

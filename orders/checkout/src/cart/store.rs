@@ -99,6 +99,8 @@ pub struct Carts {
     pub(crate) shopper_asked_at: Option<i64>,
     /// The guest who has signed in to the shopper's session lately.
     pub(crate) recent_guest: Option<ShopperId>,
+    /// The cart of the guest, while a sign-in moves it.
+    pub(super) moving: Option<Arc<CartRecord>>,
     /// Only a shopper's request has this.
     compared: Option<Arc<Mutex<Option<Compared>>>>,
 }
@@ -141,6 +143,7 @@ impl Carts {
             is_of_new_guest: false,
             shopper_asked_at: None,
             recent_guest: None,
+            moving: None,
             compared: None,
         }
     }

@@ -125,9 +125,10 @@ impl Checkouts {
         // The guest may have another home region than the account, which is no failover.
         of_guest.shopper_asked_at = None;
         let mut new = of_guest.load(guest).await?.record;
+        let of_account = self.carts.receiving(account, &new);
         let has_backup = match rows {
             Some(rows) => rows.has_backup,
-            None => self.carts.adopt_without_backup(account, &new).await,
+            None => of_account.adopt_without_backup(account).await,
         };
         if new.is_undecided() && !prepared.is_some_and(|prepared| prepared.has_checked(&new)) {
             match self.release_foreign(account, &new).await {
@@ -141,7 +142,9 @@ impl Checkouts {
             // The guest may have emptied or bought the cart since its last save.
             let closed = prepared.and_then(|prepared| prepared.closed.clone());
             let closed_by = prepared.and_then(|prepared| prepared.closed_by);
-            let continued = self.carts.change(account, |cart| {
+            let continued = of_account.change(account, |cart| {
+                // Redis evicts no unsaved version, so this one will replace the backup.
+                cart.version += i64::from(has_backup);
                 cart.learn_checkouts(&new);
                 if let Some((id, sold)) = &closed
                     && sold.is_empty()
@@ -161,7 +164,7 @@ impl Checkouts {
             self.join_parked(account, cart).await;
             return Ok(());
         }
-        let taken = self.carts.change(account, |cart| {
+        let taken = of_account.change(account, |cart| {
             let older = cart.has_room_for_guest().then(|| cart.clone());
             if older.is_some() {
                 cart.take_over(&new, of_guest.has_seen(guest, &new));
