@@ -1,5 +1,7 @@
 //! Checks each view of a cart against the shopper's changes and orders.
 
+use std::collections::BTreeSet;
+
 use guarantees::cart::{self, Durability, Edit, Step};
 
 use super::{
@@ -36,9 +38,42 @@ fn purchases(history: &History, orders: &Orders<'_>) -> Vec<Event> {
     events
 }
 
+/// An older copy that subtracts an order keeps the rest of its line, although the shopper has removed it.
+fn remainders(history: &History, orders: &Orders<'_>) -> Vec<Event> {
+    let mut seen = BTreeSet::new();
+    let mut events = Vec::new();
+    for event in &history.events {
+        match (&event.strict, &event.allowed) {
+            (Some(Step::Saw(units)), _) => seen.extend(units),
+            (None, Some((Limit::OlderCopy, _))) => {
+                let placed = orders
+                    .values()
+                    .filter(|order| placed_at(order) <= event.at_ms);
+                let mut steps = Vec::new();
+                for (sku, sold) in placed.flat_map(|order| order.units()) {
+                    let lines = seen.iter().filter(|(of, _)| *of == sku.as_str());
+                    steps.extend(lines.map(|(_, units)| Step::Changed {
+                        sku: sku.to_string(),
+                        edit: Edit::Set(units.saturating_sub(sold.into())),
+                        durability: Durability::MayBeLost,
+                    }));
+                }
+                events.push(Event {
+                    at_ms: event.at_ms,
+                    strict: None,
+                    allowed: Some((Limit::OlderCopy, steps)),
+                });
+            }
+            _ => {}
+        }
+    }
+    events
+}
+
 pub(super) fn check(shopper: &str, history: &History, orders: &Orders<'_>, found: &mut Findings) {
     let mut events = purchases(history, orders);
     events.extend(history.events.iter().cloned());
+    events.extend(remainders(history, orders));
     events.sort_by_key(|event| event.at_ms);
     let check = |limits: &[Limit]| {
         let steps = events.iter().flat_map(|event| match &event.allowed {
