@@ -132,6 +132,12 @@ impl Running {
             stop,
         };
         running.until_elected().await;
+        // Until it has an index, the catalog answers `503`, and jobs of `orders` postpone their work.
+        let catalog = Client::new(catalog_admin);
+        until("a ready catalog", async || {
+            catalog.get("/readyz").await.status == 200
+        })
+        .await;
         running
     }
 
