@@ -157,7 +157,8 @@ impl Pool {
     /// A new connection is completed even if the caller gives up. Otherwise, a busy service could
     /// never fill its pool again after an outage.
     pub async fn acquire_checked(&self) -> Result<Held, Error> {
-        let (limit, acquire_timeout) = (self.limit, self.acquire_timeout);
+        let limit = self.limit;
+        let acquire_timeout = self.acquire_timeout;
         let late_handshakes = self.late_handshakes.clone();
         let connection = self.inner.acquire();
         let (caller, held) = oneshot::channel();
