@@ -66,7 +66,8 @@ impl App {
         self.stock.copy_page(&items).await;
         let goods: Vec<&Stock> = items.iter().filter(|one| is_listed(&one.sku)).collect();
         skip_failed("debts", self.settle_page(&goods).await);
-        let is_checked = !checks_kinds || self.end_former_kinds(&goods).await.unwrap_or_default();
+        let is_checked = !checks_kinds
+            || skip_failed("former kinds", self.end_former_kinds(&goods).await).unwrap_or_default();
         Ok((next_cursor, is_checked))
     }
 
@@ -107,7 +108,8 @@ impl App {
                 }
             }
         }
-        skus.extend(self.physical(&limited).await.unwrap_or_default());
+        let physical = skip_failed("limited goods", self.physical(&limited).await);
+        skus.extend(physical.unwrap_or_default());
         if !skus.is_empty() {
             Box::pin(self.shelves().settle_debts(&skus)).await?;
         }
