@@ -189,8 +189,8 @@ pub struct Recovered {
     pub rto_ms: Option<u64>,
     /// The p99 latency of a second is at most 1.2 times that before the fault.
     pub normal_latency_ms: Option<u64>,
-    /// PostgreSQL has all orders that were accepted during the fault. 0: none had to wait. `None`:
-    /// not before the run ended.
+    /// PostgreSQL has all orders that were accepted during the fault. 0: none waited longer than
+    /// usual. `None`: not before the run ended.
     #[serde(default)]
     pub backlog_ms: Option<u64>,
     /// All inventory nodes are in sync. 0: none fell behind. `None`: not before the run ended, or

@@ -54,7 +54,7 @@ pub fn recovered(seen: &Observed<'_>, expected: RecoveryLimits) -> (Verdict, Rec
     let outages = longest(&of_edges, seen.faults);
     let shopper_outages = longest(&of_homes, &[]);
     let all = times(seen, |_| "").remove("").unwrap_or_default();
-    let waits = recovery_phases::waits(seen.shop);
+    let waits = recovery_phases::unusual(recovery_phases::waits(seen.shop), seen.faults);
     let steady_ppm = expected.steady_ppm.unwrap_or(DEFAULT_STEADY_PPM);
     let after = |fault: &Fault| {
         // A lost region has recovered when another region serves its shoppers.

@@ -12,8 +12,8 @@ use crate::{
 /// Begin and end in milliseconds. `None`: it lasted until the end of the run.
 type Time = (u64, Option<u64>);
 
-/// For each accepted order, the time between the response and the record in PostgreSQL. Most orders
-/// are recorded before the response, and are not in the list.
+/// For each accepted order, the time between the response and the record in PostgreSQL. An order
+/// that is recorded before the response is not in the list.
 pub(super) fn waits(shop: &[ShopLine]) -> Vec<Time> {
     let mut accepted: BTreeMap<Uuid, u64> = BTreeMap::new();
     for line in shop {
@@ -38,6 +38,16 @@ pub(super) fn waits(shop: &[ShopLine]) -> Vec<Time> {
     };
     let mut waits: Vec<Time> = shop.iter().filter_map(wait).collect();
     waits.sort_unstable();
+    waits
+}
+
+/// The waits that took more than twice the longest one before the first fault. A healthy region
+/// without the database also answers before it records, and under load these waits overlap forever.
+pub(super) fn unusual(mut waits: Vec<Time>, faults: &[Fault]) -> Vec<Time> {
+    let first_ms = faults.iter().map(|fault| fault.from_ms).min();
+    let before = |(from, to): &Time| to.filter(|to| Some(*to) <= first_ms).map(|to| to - from);
+    let usual = waits.iter().filter_map(before).max().unwrap_or_default();
+    waits.retain(|(from, to)| to.is_none_or(|to| to - from > 2 * usual));
     waits
 }
 
@@ -113,6 +123,19 @@ mod tests {
             backlog(&fault(), &[(1_500, Some(2_500)), (1_600, None)]),
             None
         );
+    }
+
+    #[test]
+    fn usual_waits_are_no_backlog() {
+        let steady = || (0..100).map(|n| (n * 100, Some(n * 100 + 150 + n % 3 * 50)));
+        let backlog_with = |late: &[Time]| {
+            let mut waits: Vec<Time> = steady().chain(late.iter().copied()).collect();
+            waits.sort_unstable();
+            backlog(&fault(), &unusual(waits, &[fault()]))
+        };
+        assert_eq!(backlog_with(&[]), Some(0));
+        assert_eq!(backlog_with(&[(1_200, Some(2_700))]), Some(1_700));
+        assert_eq!(backlog_with(&[(1_200, None)]), None);
     }
 
     #[test]
