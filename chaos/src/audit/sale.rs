@@ -142,7 +142,7 @@ fn check_order(record: &Record, history: &History, schema: Schema, report: &mut 
     report.add(Guarantee::Order, history::check_steps(record));
     report.add(Guarantee::Money, payment::check(record));
     report.add(Guarantee::Money, refunds::check(record, history));
-    report.add(Guarantee::Restocks, history.check_restocks(record));
+    report.add(Guarantee::Restocks, history::check_restocks(record));
     report.add(Guarantee::Limits, keys::check(record, history));
     if schema.has_bills {
         report.add(Guarantee::Money, payment::check_bill(record));

@@ -8,7 +8,7 @@ use guarantees::{
 };
 use storefront_types::{COUPON_PREFIX, GIFT_CARD_PREFIX};
 
-use super::record::{ChangeKind, Line, Record, Supply};
+use super::record::{Change, ChangeKind, Line, Record, Supply, Transition};
 
 /// The units of one line.
 #[derive(Clone, Copy, Debug, Default)]
@@ -18,7 +18,6 @@ pub(super) struct LineState {
     returned: i64,
     /// Units whose money went back.
     pub(super) refunded: i64,
-    to_restock: i64,
 }
 
 /// In the order of the lines.
@@ -36,63 +35,78 @@ impl History {
     ) -> impl Iterator<Item = (&'a Line, LineState)> {
         record.quote.lines.iter().zip(self.0.iter().copied())
     }
+}
 
-    /// A change and its restocks are written together. The amounts of gift cards count as refunds.
-    pub(super) fn check_restocks(&self, record: &Record) -> Vec<Violation> {
-        let mut all: BTreeMap<&str, Restock> = BTreeMap::new();
-        for (line, state) in self.lines(record).filter(|(_, state)| state.to_restock > 0) {
-            all.entry(&line.sku).or_default().due += state.to_restock.unsigned_abs();
+/// A change and its restocks are written together. The amounts of gift cards count as refunds.
+pub(super) fn check_restocks(record: &Record) -> Vec<Violation> {
+    let mut all: BTreeMap<(i32, &str), Restock> = BTreeMap::new();
+    for line in &record.quote.lines {
+        let mut state = LineState::default();
+        for (transition, change) in &record.transitions {
+            let due = state.apply(change, line).max(0).unsigned_abs();
+            all.entry((transition.version, &line.sku)).or_default().due += due;
         }
-        let mut changes = record.transitions.iter();
-        if changes.any(|(_, change)| change.frees_coupons()) {
-            let redeemed = record.redeemed.iter();
-            for (sku, uses) in redeemed.filter(|(sku, _)| sku.starts_with(COUPON_PREFIX)) {
-                all.entry(sku).or_default().due += uses.unsigned_abs();
-            }
-        }
-        for (_, body) in record.effects_of("restock") {
-            if !body.sku.starts_with(GIFT_CARD_PREFIX) {
-                all.entry(&body.sku).or_default().restocked += body.quantity.unsigned_abs();
-            }
-        }
-        let check = |(sku, units)| restocks::check(&record.order.id.to_string(), sku, units);
-        all.into_iter().filter_map(check).collect()
     }
+    let mut changes = record.transitions.iter();
+    if let Some((Transition { version, .. }, _)) = changes.find(|(_, one)| one.frees_coupons()) {
+        let redeemed = record.redeemed.iter();
+        for (sku, uses) in redeemed.filter(|(sku, _)| sku.starts_with(COUPON_PREFIX)) {
+            all.entry((*version, sku)).or_default().due += uses.unsigned_abs();
+        }
+    }
+    for (effect, body) in record.effects_of("restock") {
+        if !body.sku.starts_with(GIFT_CARD_PREFIX) {
+            let units = all.entry((effect.version, &body.sku)).or_default();
+            units.restocked += body.quantity.unsigned_abs();
+        }
+    }
+    let order = record.order.id.to_string();
+    let check = |((_, sku), units)| restocks::check(&order, sku, units);
+    all.into_iter().filter_map(check).collect()
 }
 
 fn replay(record: &Record, line: &Line) -> LineState {
     let mut state = LineState::default();
     for (_, change) in &record.transitions {
+        state.apply(change, line);
+    }
+    state
+}
+
+impl LineState {
+    /// Returns the units that the change has to restock.
+    fn apply(&mut self, change: &Change, line: &Line) -> i64 {
         let named = change.lines.iter().find(|units| units.sku == line.sku);
         let units = named.map_or(0, |units| units.quantity);
         let restocks = change.restock != Some(false) || line.supply != Supply::Other;
+        let mut to_restock = 0;
         match change.kind {
-            ChangeKind::Provided => state.provided += units,
+            ChangeKind::Provided => self.provided += units,
             // Only an order without parcels ends this way.
             ChangeKind::Cancelled => {
-                state.to_restock += i64::from(restocks) * (line.quantity - state.cancelled);
-                state.cancelled = line.quantity;
+                to_restock = i64::from(restocks) * (line.quantity - self.cancelled);
+                self.cancelled = line.quantity;
             }
             ChangeKind::CancelledInPart => {
-                state.to_restock += i64::from(restocks) * units;
-                state.cancelled += units;
+                to_restock = i64::from(restocks) * units;
+                self.cancelled += units;
             }
             ChangeKind::Returned => {
-                state.returned += units;
+                self.returned += units;
                 // Nobody else can use a licence key that was sold.
                 if named.is_some_and(|units| units.restock) && line.supply != Supply::LicenceKey {
-                    state.to_restock += units;
+                    to_restock = units;
                 }
             }
-            ChangeKind::Refunded => state.refunded += units,
+            ChangeKind::Refunded => self.refunded += units,
             _ => {}
         }
         let covered = change.covers.iter().flat_map(|covers| &covers.units);
         let covered = covered.filter(|units| units.sku == line.sku);
-        state.refunded += covered.map(|units| units.quantity).sum::<i64>();
-        state.refunded = state.refunded.max(state.cancelled + state.returned);
+        self.refunded += covered.map(|units| units.quantity).sum::<i64>();
+        self.refunded = self.refunded.max(self.cancelled + self.returned);
+        to_restock
     }
-    state
 }
 
 pub(super) fn check_status(record: &Record) -> Option<Violation> {

@@ -29,7 +29,7 @@ pub(super) fn check(record: &Record, history: &History) -> impl Iterator<Item = 
         .or_else(|| (issued > credit).then(difference))
         .or_else(|| to_cards(record))
         .or_else(|| to_payment(record, refunded - cards - credit))
-        .or_else(|| by_hand(record))
+        .or_else(|| to_payment_by_change(record))
         .or_else(|| for_units(record, history, refunded));
     let amounts = amounts.map(|what| record.violation("wrong_refund", what));
     let missing = (issued < credit).then(|| record.violation("gift_card_not_issued", difference()));
@@ -149,26 +149,27 @@ fn store_credit(record: &Record) -> Option<String> {
 
 /// The cards get their money back one after the other.
 fn to_cards(record: &Record) -> Option<String> {
-    let mut cards: BTreeMap<&str, (i64, i64)> = BTreeMap::new();
+    let mut cards: BTreeMap<(i32, &str), (i64, i64)> = BTreeMap::new();
     let mut given = 0;
-    for refund in record.card_refunds() {
+    for ((transition, _), refund) in record.transitions.iter().zip(record.card_refunds()) {
         let from = given + refund.credit_of_cards;
         given = from + refund.to_cards;
         let mut start = 0;
         for card in &record.quote.gift_cards {
             let end = start + card.amount;
-            cards.entry(&card.id).or_default().0 += (given.min(end) - from.max(start)).max(0);
+            let due = (given.min(end) - from.max(start)).max(0);
+            cards.entry((transition.version, &card.id)).or_default().0 += due;
             start = end;
         }
     }
-    for (_, body) in record.effects_of("restock") {
+    for (effect, body) in record.effects_of("restock") {
         if let Some(card) = body.sku.strip_prefix(GIFT_CARD_PREFIX) {
-            cards.entry(card).or_default().1 += body.quantity;
+            cards.entry((effect.version, card)).or_default().1 += body.quantity;
         }
     }
-    let (card, (due, sent)) = cards.into_iter().find(|(_, (due, sent))| due != sent)?;
+    let ((version, card), (due, sent)) = cards.into_iter().find(|(_, (due, sent))| due != sent)?;
     Some(format!(
-        "gift card {card} has to get {due} back, but gets {sent}"
+        "gift card {card} has to get {due} back from change {version}, but gets {sent}"
     ))
 }
 
@@ -189,15 +190,16 @@ fn to_payment(record: &Record, due: i64) -> Option<String> {
     (!agrees).then(|| format!("its payment has to get {due} back, but gets {sent}"))
 }
 
-/// Without the provider, the sum has only a bound, so each refund must have its own effects: for what
-/// staff have to send, or else for what the shop has waived.
-fn by_hand(record: &Record) -> Option<String> {
-    record.quote.pay_later.as_ref()?;
-    record.transitions.iter().find_map(|(transition, change)| {
-        let refund = change.breakdown.as_ref()?;
-        let due = match refund.to_payment {
-            0 => refund.offset + refund.not_charged,
-            to_payment => to_payment,
+/// Each refund has its own effects. Without the provider, they are for what staff have to send, or else
+/// for what the shop has waived.
+fn to_payment_by_change(record: &Record) -> Option<String> {
+    let mut changes = record.transitions.iter().zip(record.card_refunds());
+    changes.find_map(|((transition, change), cards)| {
+        let due = match (&record.quote.pay_later, &change.breakdown) {
+            (None, _) => change.refund - cards.to_cards - cards.credit(),
+            (Some(_), None) => return None,
+            (Some(_), Some(refund)) if refund.to_payment == 0 => refund.offset + refund.not_charged,
+            (Some(_), Some(refund)) => refund.to_payment,
         };
         let version = transition.version;
         let refunds = record.effects_of("refund");

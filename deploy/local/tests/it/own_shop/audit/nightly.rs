@@ -238,9 +238,13 @@ async fn the_audit_or_a_constraint_notices_each_mutation() {
         let effects = database.run(&format!(
             "select id from order_effect where '{table}' = 'order_effect' and body ->> 'quantity' is distinct from '0'"
         ));
-        let effects = effects.lines().map(|id| {
+        let effects = effects.lines().flat_map(|id| {
             let delete = format!("delete from order_effect where id = '{id}'");
-            (":delete".to_owned(), delete)
+            let shift = format!("update order_effect set version = version + 1 where id = '{id}'");
+            [
+                (":delete".to_owned(), delete),
+                (".version".to_owned(), shift),
+            ]
         });
         database.run(&format!(
             "drop table if exists saved; create table saved as table {table}"
