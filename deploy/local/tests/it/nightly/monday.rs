@@ -289,8 +289,9 @@ fn refund_for_a_late_parcel(merchant: &mut Merchant) {
     merchant.follow("form .primary");
     merchant.sees("[data-work]", "15.00");
     merchant.needed("refund an amount", 4, 2);
-    merchant.follow(STOP);
+    // Only the next page runs its script.
     merchant.page.send(scripts, json!({"value": false}));
+    merchant.follow(STOP);
     merchant.sees("#done", "Stopped");
     type_refund(merchant, "1.50");
     merchant.click("details:has(#back) button");

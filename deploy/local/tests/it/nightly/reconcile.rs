@@ -145,6 +145,7 @@ async fn an_operator_records_an_accepted_order() {
         (
             effect,
             vec![
+                "impossible_history",
                 "order_not_recorded",
                 "restock_pending",
                 "restocked_too_much",
@@ -157,6 +158,7 @@ async fn an_operator_records_an_accepted_order() {
         (
             "delete from order_item",
             vec![
+                "differs_from_memo",
                 "order_not_recorded",
                 "order_without_items",
                 "sold_not_ordered",
@@ -164,15 +166,20 @@ async fn an_operator_records_an_accepted_order() {
         ),
         (
             "delete from shop_order",
-            vec!["order_lost", "order_not_recorded", "sold_not_ordered"],
+            vec![
+                "order_lost",
+                "order_not_recorded",
+                "row_without_order",
+                "sold_not_ordered",
+            ],
         ),
     ];
     for (statement, kinds) in steps {
         sql(&running, "orders", statement);
-        assert_eq!(
-            audited(&running),
-            (4, kinds.into_iter().map(str::to_owned).collect()),
-            "{statement}"
-        );
+        let (code, mut found) = audited(&running);
+        // These statements bypass the tables that follow from an order. `own_shop::audit` checks those.
+        found.retain(|kind| kind != "wrong_derived_row");
+        assert_eq!(code, 4, "{statement}");
+        assert_eq!(found, kinds, "{statement}");
     }
 }
