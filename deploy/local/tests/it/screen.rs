@@ -31,7 +31,8 @@ const MEASURE: &str = "(() => {
         address: location.href,
         beyond: root.scrollWidth - root.clientWidth,
         cut: [...document.querySelectorAll('.cats a, .button, h1')].filter(isCut).map((element) => element.innerText),
-        unhidden: [...document.querySelectorAll('[hidden]:not(:target)')].filter((element) => element.checkVisibility({visibilityProperty: true})).length,
+        // The style sheet reveals these two on purpose.
+        unhidden: [...document.querySelectorAll('[hidden]:not(:target, .if-manual)')].filter((element) => element.checkVisibility({visibilityProperty: true})).length,
         bytes: sum([...performance.getEntriesByType('navigation'), ...files].map((file) => file.encodedBodySize)),
         shift: sum(moves.map((move) => move.value)),
         moved: moves.flatMap((move) => move.sources).map(({node, previousRect, currentRect}) =>

@@ -33,13 +33,10 @@ pub(super) fn submit(page: &mut Page, fields: &[(&str, &str)], button: &str) {
             page.run("location.href")
         );
     }
-    assert_eq!(
-        page.run(&format!(
-            "(document.querySelector({button:?})?.click(), !!document.querySelector({button:?}))"
-        )),
-        true,
-        "{button}"
-    );
+    // The click may remove the button.
+    let click =
+        format!("((button) => (button?.click(), !!button))(document.querySelector({button:?}))");
+    assert_eq!(page.run(&click), true, "{button}");
 }
 
 fn end_the_delay(page: &mut Page) {

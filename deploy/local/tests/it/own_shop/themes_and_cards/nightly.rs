@@ -64,6 +64,11 @@ async fn arabic_pages_run_from_right_to_left() {
     assert_eq!(screen.page.run(is_at_right), true);
 }
 
+fn label(shopper: &mut TwoTabs) -> String {
+    let script = format!("document.querySelector({BUY:?}).innerText.trim()");
+    shopper.screen.text(&script)
+}
+
 fn pay(shopper: &mut TwoTabs, card: &str) {
     let choice = format!("document.querySelector('[name=choice][value={card}]')");
     let page = &mut shopper.screen.page;
@@ -90,7 +95,9 @@ async fn a_card_pays_for_what_the_page_showed() {
     assert_eq!(shopper.colors(), "Blue");
 
     // The page has the quote of an invoice, and the shopper pays by card.
+    assert_eq!(label(&mut shopper), "Continue to payment");
     shopper.pick("invoice");
+    assert_eq!(label(&mut shopper), "Buy now");
     shopper.screen.follow("#codes .button");
     shopper.pick("online");
     let form = shopper.form();
