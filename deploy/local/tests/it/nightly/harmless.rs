@@ -19,8 +19,12 @@ async fn no_kind_of_drill_changes_what_the_merchant_sees() {
     let mut verdicts = BTreeMap::new();
     for drill in DRILLS {
         let before = test_orders(&running);
-        let mut command = running.chaos(&["run", drill.name, "--out"]);
-        let ran = command.arg(folder.path()).output().unwrap();
+        let mut command = running.chaos(&["run", drill.name]);
+        // By default, it takes an hour.
+        if drill.name == "bad-luck" {
+            command.args(["--for", "200s"]);
+        }
+        let ran = command.arg("--out").arg(folder.path()).output().unwrap();
         // The verdict depends on the speed of the machine. The books must stay the same with each one.
         verdicts.insert(drill.name, ran.status.code());
         assert!(
