@@ -59,7 +59,7 @@ def delete():
 
 
 def audit():
-    print(podman("exec", "orders", "chaos", "audit"), flush=True)
+    print(compose("run", "--rm", "--no-deps", "-T", "orders", "chaos", "audit"), flush=True)
 
 
 def podman(command, service, *rest):
