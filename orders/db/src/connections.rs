@@ -1,7 +1,11 @@
 //! The two connection pools of `orders`. Callers set the deadline for their statements
 //! (`database::within`).
 
-use std::time::Duration;
+use std::{
+    collections::BTreeMap,
+    sync::{Arc, Mutex, PoisonError},
+    time::Duration,
+};
 
 use futures_util::{
     future::{BoxFuture, join_all},
@@ -55,11 +59,15 @@ const RETURN: ReturnLimit = ReturnLimit {
     metric: Some("orders_database_connections_silent_total"),
 };
 
+/// Runs statements without an effect, so that the connection has prepared them.
+type Rehearsal = for<'c> fn(&'c mut PgConnection) -> BoxFuture<'c, Result<(), Error>>;
+
 /// Cheap to clone. Clones share the connections.
 #[derive(Clone, Debug)]
 pub struct Connections {
     sale: Pool,
     after_sale: Pool,
+    after_outage: Arc<Mutex<BTreeMap<&'static str, Rehearsal>>>,
 }
 
 impl Connections {
@@ -74,7 +82,11 @@ impl Connections {
                 .acquire_timeout(ACQUIRE_TIMEOUT)
                 .warm_for(WARM_FOR)
         });
-        Self { sale, after_sale }
+        Self {
+            sale,
+            after_sale,
+            after_outage: Arc::default(),
+        }
     }
 
     fn pool(&self) -> &Pool {
@@ -140,9 +152,31 @@ impl Connections {
         &self,
         statements: for<'c> fn(&'c mut PgConnection) -> BoxFuture<'c, Result<(), Error>>,
     ) -> Result<(), Error> {
+        self.rehearse_all(&[statements]).await
+    }
+
+    /// Names statements that a shopper waits for. They are rehearsed before an outage ends. Otherwise,
+    /// the first checkouts far from the primary would take seconds longer than those during the outage.
+    pub fn rehearse_after_outage(&self, name: &'static str, statements: Rehearsal) {
+        let all = self.after_outage.lock();
+        all.unwrap_or_else(PoisonError::into_inner)
+            .insert(name, statements);
+    }
+
+    pub(crate) fn rehearse_for_shoppers(&self) -> JoinHandle<Result<(), Error>> {
+        let all = self.after_outage.lock();
+        let all = all.unwrap_or_else(PoisonError::into_inner);
+        let all: Vec<Rehearsal> = all.values().copied().collect();
+        let connections = self.clone();
+        tokio::spawn(async move { connections.rehearse_all(&all).await })
+    }
+
+    async fn rehearse_all(&self, rehearsals: &[Rehearsal]) -> Result<(), Error> {
         let rehearse = |_| async move {
             let mut held = self.acquire().await?;
-            statements(&mut held).await?;
+            for statements in rehearsals {
+                statements(&mut held).await?;
+            }
             Ok::<_, Error>(held)
         };
         // A cancelled statement would leave its error to the pool, which logs it as a warning.
@@ -314,8 +348,9 @@ mod tests {
             statement: None,
         };
         let of_others = storefront_service::database::pool(&url, "test", limits).unwrap();
-        let Connections { sale, after_sale } =
-            Connections::new(url.parse().unwrap(), Session::new([]));
+        let Connections {
+            sale, after_sale, ..
+        } = Connections::new(url.parse().unwrap(), Session::new([]));
         for pool in [sale.inner(), after_sale.inner(), &of_others] {
             // The driver does not count these transactions.
             for (statements, reused) in [

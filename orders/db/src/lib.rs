@@ -152,20 +152,27 @@ pub async fn watch(sql: Connections, job: Job) {
     let probe = || async {
         metrics::gauge!("orders_database_connections_busy").set(sql.busy() as f64);
         if is_unavailable() {
-            let late = |after| move |_| DatabaseError::NoAnswer { after };
-            let held = tokio::time::timeout(PROBE_CONNECT, sql.acquire()).await;
-            let mut held = held.map_err(late(PROBE_CONNECT))??;
-            let committed = tokio::time::timeout(DEADLINE, probe_commit(&mut held)).await;
-            committed.map_err(late(DEADLINE))??;
-            sql.keep_warm(held);
-            // Until then, checkouts are quicker without PostgreSQL.
-            let _ = tokio::time::timeout(PROBE_CONNECT, sql.warmed_up()).await;
-            tracing::info!("PostgreSQL answers again");
-            circuit_breaker(|breaker| breaker.committed(PROCESS_START.elapsed()));
+            end_outage(&sql).await?;
         }
         anyhow::Ok(())
     };
     tokio::join!(job.every(PROBE_INTERVAL, probe), notice_stalls(&sql));
+}
+
+/// Closes the circuit breaker if PostgreSQL commits.
+async fn end_outage(sql: &Connections) -> Result<(), DatabaseError> {
+    let late = |after| move |_| DatabaseError::NoAnswer { after };
+    let held = tokio::time::timeout(PROBE_CONNECT, sql.acquire()).await;
+    let mut held = held.map_err(late(PROBE_CONNECT))??;
+    let committed = tokio::time::timeout(DEADLINE, probe_commit(&mut held)).await;
+    committed.map_err(late(DEADLINE))??;
+    sql.keep_warm(held);
+    // Until then, checkouts are quicker without PostgreSQL. A failure only makes the first ones slower.
+    let _ = tokio::time::timeout(PROBE_CONNECT, sql.warmed_up()).await;
+    let _ = tokio::time::timeout(PROBE_CONNECT, sql.rehearse_for_shoppers()).await;
+    tracing::info!("PostgreSQL answers again");
+    circuit_breaker(|breaker| breaker.committed(PROCESS_START.elapsed()));
+    Ok(())
 }
 
 /// A primary that has lost its synchronous standby answers reads, but commits nothing until Patroni
@@ -312,5 +319,21 @@ mod tests {
         assert!(broken.await.is_err());
         assert!(waiting.now_or_never().unwrap().unwrap_err().is_outage());
         circuit_breaker(|breaker| breaker.answered(PROCESS_START.elapsed()));
+    }
+
+    #[tokio::test]
+    async fn an_outage_ends_with_the_statements_of_shoppers_prepared() {
+        let _alone = BREAKER_IN_USE.lock().await;
+        let sql = pool(&test_support::database("outage").await).unwrap();
+        sql.rehearse_after_outage("cart", |sql| {
+            assert!(is_unavailable());
+            Box::pin(async { sqlx::query("select 'cart'").execute(sql).await.map(drop) })
+        });
+        circuit_breaker(|breaker| breaker.open(PROCESS_START.elapsed()));
+        end_outage(&sql).await.unwrap();
+        assert!(!is_unavailable());
+        let prepared = sqlx::query("select from pg_prepared_statements where statement = $1");
+        let prepared = prepared.bind("select 'cart'").fetch_all(&sql).await;
+        assert_eq!(prepared.unwrap().len(), 1);
     }
 }

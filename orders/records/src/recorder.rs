@@ -72,7 +72,7 @@ pub(crate) async fn committed(sql: impl PgExecutor<'_>, ids: &[Uuid]) -> sqlx::R
 ///
 /// The statement writes to PostgreSQL's log even if it inserts nothing. Only then does the commit
 /// wait for the synchronous standby, which may still lack an order that the primary already has.
-async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::Error> {
+pub(crate) async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result<(), sqlx::Error> {
     // Nobody pays for these orders any more. Their digital goods are due before the order is there,
     // so that a crash loses none.
     let settled = batch.iter().filter(|order| {
@@ -191,6 +191,16 @@ mod tests {
         let whole = "select count(*) from shop_order where (select count(*) from order_item where order_id = id) = 2
                      and exists (select from outbox where key = shop_order.id::text)";
         sqlx::query_scalar(whole).fetch_one(sql).await.unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_batch_without_orders_prepares_the_statement() {
+        let sql = fresh().await;
+        let mut held = sql.acquire().await.unwrap();
+        insert(&mut held, &[]).await.unwrap();
+        let prepared = "select from pg_prepared_statements where statement like 'with placed as%'";
+        let prepared = sqlx::query(prepared).fetch_all(&mut *held).await;
+        assert_eq!(prepared.unwrap().len(), 1);
     }
 
     #[tokio::test(flavor = "multi_thread")]

@@ -26,6 +26,7 @@ const ORDER_COLUMNS: &str = "id, price, delivery_address, placed_at, status,
 
 impl OrderStore {
     pub fn new(sql: Connections) -> Self {
+        sql.rehearse_after_outage("record", |sql| Box::pin(recorder::insert(sql, &[])));
         let recording = sql.clone();
         let record = move |batch: Arc<Vec<NewOrder>>| {
             let sql = recording.clone();

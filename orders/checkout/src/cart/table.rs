@@ -11,7 +11,7 @@ use orders_db::{
     Batched, Batcher, Connections, DatabaseError, Timing, after_sale, bisecting, until_outage,
     within,
 };
-use sqlx::{PgExecutor, types::Json};
+use sqlx::{PgConnection, PgExecutor, types::Json};
 use storefront_service::database::Held;
 use storefront_types::{OrderId, Region, ShopperId, Sku};
 use time::OffsetDateTime;
@@ -82,6 +82,7 @@ pub struct Save {
 
 impl CartTable {
     pub fn new(sql: Connections) -> Self {
+        sql.rehearse_after_outage("carts", |sql| Box::pin(rehearse(sql)));
         let reading = sql.clone();
         let read = move |shoppers: Arc<Vec<ShopperId>>| {
             let sql = reading.clone();
@@ -141,13 +142,7 @@ impl CartRows for CartTable {
     }
 
     async fn warm_up(&self) -> Result<(), DatabaseError> {
-        let rehearsed = self.sql.rehearse(|sql| {
-            Box::pin(async {
-                read(&mut *sql, &[]).await?;
-                save(sql, &[]).await.map(drop)
-            })
-        });
-        Ok(rehearsed.await?)
+        Ok(self.sql.rehearse(|sql| Box::pin(rehearse(sql))).await?)
     }
 
     async fn ordered_units(
@@ -170,6 +165,11 @@ impl CartRows for CartTable {
         }
         Ok(orders)
     }
+}
+
+async fn rehearse(sql: &mut PgConnection) -> Result<(), sqlx::Error> {
+    read(&mut *sql, &[]).await?;
+    save(sql, &[]).await.map(drop)
 }
 
 async fn read_each(sql: &Connections, shoppers: &[ShopperId]) -> Batched<Option<CartRecord>> {
