@@ -11,6 +11,10 @@ use crate::{
 
 pub const RECOVERED: &str = "recovered_in_time";
 
+/// These faults cause no failover. The shoppers of a slow region stay there, and their waits measure
+/// the injected delay, not a recovery.
+const DELAYS: [&str; 2] = ["link.latency", "link.bandwidth"];
+
 /// The limits of the experiment. `None`: no limit.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecoveryLimits {
@@ -61,6 +65,7 @@ pub fn recovered(seen: &Observed<'_>, expected: RecoveryLimits) -> (Verdict, Rec
         let lost = fault
             .without
             .iter()
+            .filter(|_| !DELAYS.contains(&fault.name.as_str()))
             .filter_map(|region| of_homes.get(region));
         let next_ms = next(fault, seen.faults);
         let rtos = lost

@@ -371,13 +371,14 @@ fn a_lost_region_recovers_when_another_one_serves_its_shoppers() {
         }
         lines
     };
-    let lost = [Fault {
-        from_ms: 2_000,
-        to_ms: Some(6_000),
-        without: vec!["eu".to_owned()],
-        ..Fault::default()
-    }];
-    let rto = |again_ms: u64| {
+    let rto = |fault: &str, again_ms: u64| {
+        let lost = [Fault {
+            name: fault.to_owned(),
+            from_ms: 2_000,
+            to_ms: Some(6_000),
+            without: vec!["eu".to_owned()],
+            ..Fault::default()
+        }];
         let mut lines = from("us", (0..8_000).step_by(100).collect());
         lines.extend(from(
             "eu",
@@ -401,8 +402,11 @@ fn a_lost_region_recovers_when_another_one_serves_its_shoppers() {
         assert!(verdict.summary.ends_with(&of_shoppers), "{verdict:?}");
         (verdict.outcome, recovery.faults[0].rto_ms)
     };
-    assert_eq!(rto(4_900), (Outcome::Pass, Some(2_900)));
-    assert_eq!(rto(5_100), (Outcome::Fail, Some(3_100)));
+    assert_eq!(rto("process.kill", 4_900), (Outcome::Pass, Some(2_900)));
+    assert_eq!(rto("process.kill", 5_100), (Outcome::Fail, Some(3_100)));
+    assert_eq!(rto("link.reset", 5_100), (Outcome::Fail, Some(3_100)));
+    // The summary still names the wait in a slow region.
+    assert_eq!(rto("link.latency", 5_100), (Outcome::Pass, Some(0)));
 }
 
 #[test]
