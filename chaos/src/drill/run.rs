@@ -108,6 +108,8 @@ async fn run_locked(
     let progress = ProgressBar::hidden();
     let load_result = drive_with(topology, offers, &plan, extra, &meter, &progress);
     let (load_result, orchestrated) = tokio::try_join!(load_result, orchestrated)?;
+    // The audit has several statements for each marketplace order.
+    let topology = &primary::connected_directly(topology.clone()).await;
     let totals = audit::read(topology)
         .await
         .map_err(|error| format!("cannot read both stores: {error:#}"));
