@@ -37,6 +37,9 @@ const WARM_CONNECTIONS: u32 = 8;
 /// Fewer than [`WARM_CONNECTIONS`], so that a transaction needs no new one.
 const REHEARSED_CONNECTIONS: u32 = 6;
 
+/// A rehearsal goes on after the outage has ended. If PostgreSQL falls silent, it frees its connections.
+const REHEARSAL_TIMEOUT: Duration = Duration::from_secs(10);
+
 /// After this time without a statement, a connection goes through the checks of the pool. Far from the
 /// primary, they cost a shopper two round trips.
 const WARM_FOR: Duration = Duration::from_secs(30);
@@ -168,7 +171,10 @@ impl Connections {
         let all = all.unwrap_or_else(PoisonError::into_inner);
         let all: Vec<Rehearsal> = all.values().copied().collect();
         let connections = self.clone();
-        tokio::spawn(async move { connections.rehearse_all(&all).await })
+        tokio::spawn(async move {
+            let rehearsed = timeout(REHEARSAL_TIMEOUT, connections.rehearse_all(&all)).await;
+            rehearsed.unwrap_or(Err(Error::PoolTimedOut))
+        })
     }
 
     async fn rehearse_all(&self, rehearsals: &[Rehearsal]) -> Result<(), Error> {
