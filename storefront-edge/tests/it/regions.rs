@@ -190,14 +190,20 @@ async fn a_cause_that_hits_all_regions_alike_keeps_them_in_dns() {
 async fn without_any_catalog_a_region_cannot_sell_and_stays_in_dns() {
     let eu = Scripted::start(|_| async { plain(201, "eu") }).await;
     let us = Scripted::start(|_| async { plain(201, "us") }).await;
-    let catalog = catalog(|_| async { plain(502, "") }).await;
+    let catalog = catalog(|_| async { plain(404, "") }).await;
     let edge = Edge::start(&catalog, &[&eu, &us], &[], &[]).await;
     eu.report(report("eu", 1));
     us.report(report("us", 1));
+    health_becomes(&edge, (200, "sells")).await;
+
     let hang = catalog.probes.lock().await;
+    catalog.say(502, "");
     // An idle edge probes its catalogs rarely.
     assert!(!edge.get("/v1/products").await.is_success());
     health_becomes(&edge, (200, "cannot_sell")).await;
+
+    // Probes alone would not do: the next failed request would open the circuit breaker again.
+    catalog.say(404, "");
     drop(hang);
     health_becomes(&edge, (200, "sells")).await;
 }
