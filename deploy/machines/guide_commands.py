@@ -64,4 +64,5 @@ def copy_backup(source: Machine) -> None:
 def bring_backup(machine: Machine) -> None:
     """As `scp` leaves it: only root can read it."""
     world.add_files(machine)
-    machine.run(f"cp -r /lab/backup BACKUP; chown -R root: BACKUP; chmod -R go= BACKUP; install -m 640 -g storefront /lab/shop.env {SETTINGS}")
+    machine.run("cp -r /lab/backup BACKUP; chown -R root: BACKUP; chmod -R go= BACKUP; cp /lab/shop.env .")
+    machine.run(quote("open-your-shop", "-g storefront shop.env"))
