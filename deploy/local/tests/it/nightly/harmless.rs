@@ -1,40 +1,76 @@
 //! No built-in drill changes the merchant's stock, documents, reports or messages.
 
-use std::collections::BTreeMap;
+use std::{fs, path::Path};
 
-use chaos::drill::DRILLS;
+use chaos::{
+    check::{BOUNDED_STALENESS, CHECKOUT_SUCCESS, Outcome, RECOVERED},
+    drill::DRILLS,
+    run::Run,
+};
 use deploy::Spec;
+use serde_json::Value;
 
 use crate::{
     books::{self, Books, test_orders},
     running::text,
 };
 
+/// Unoptimized services keep two cores busy. With the default election timeout, the leader then changes
+/// every few seconds, and a drill begins no fault in a shop that is not steady.
+const TOPOLOGY: &str = r#"
+inventory = { heartbeat = "500ms", election = "2s" }
+region = [
+    { name = "eu", location = "eu-1" },
+    { name = "us", location = "us-1" },
+    { name = "ap", location = "ap-1" },
+]"#;
+
+/// Shoppers a second.
+const RATE: &str = "2";
+
+/// These checks depend on the speed of the build. The nightly job `drills` requires them of an optimized one.
+const TIMED_CHECKS: [&str; 4] = [
+    BOUNDED_STALENESS,
+    CHECKOUT_SUCCESS,
+    RECOVERED,
+    "steady_again",
+];
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn no_kind_of_drill_changes_what_the_merchant_sees() {
-    let spec = Spec::read(None).unwrap().with_links().with_fault_points();
-    let running = books::open(spec.with_orders_instances(2)).await;
     let folder = tempfile::tempdir().unwrap();
+    let file = folder.path().join("topology.toml");
+    fs::write(&file, TOPOLOGY).unwrap();
+    let spec = Spec::read(Some(&file)).unwrap().with_orders_instances(2);
+    let running = books::open(spec.with_links().with_fault_points()).await;
     let books = Books::read(&running).await;
-    let mut verdicts = BTreeMap::new();
+    let mut wrong = Vec::new();
     for drill in DRILLS {
         let before = test_orders(&running);
-        let mut command = running.chaos(&["run", drill.name]);
-        // By default, it takes an hour.
-        if drill.name == "bad-luck" {
-            command.args(["--for", "200s"]);
-        }
+        let mut command = running.chaos(&["run", drill.name, "--rate", RATE, "--output", "json"]);
         let ran = command.arg("--out").arg(folder.path()).output().unwrap();
-        // The verdict depends on the speed of the machine. The books must stay the same with each one.
-        verdicts.insert(drill.name, ran.status.code());
-        assert!(
-            test_orders(&running) > before,
-            "{}: {}",
-            drill.name,
-            text(&ran)
-        );
+        let said: Value =
+            serde_json::from_slice(&ran.stdout).unwrap_or_else(|_| panic!("{}", text(&ran)));
+        let run = Path::new(said["folder"].as_str().unwrap()).join("run.json");
+        let run = Run::read(&run).unwrap();
+        println!("{}: {:?}, {:?}", drill.name, run.grade(), run.invalid);
+        let mut is_broken = false;
+        for verdict in &run.checks {
+            if matches!(verdict.outcome, Outcome::Fail | Outcome::Undecided) {
+                println!("  {}: {}", verdict.check, verdict.summary);
+            }
+            is_broken |=
+                verdict.outcome == Outcome::Fail && !TIMED_CHECKS.contains(&verdict.check.as_str());
+        }
+        if is_broken || run.faults.is_empty() || test_orders(&running) == before {
+            wrong.push(drill.name);
+        }
         let when = format!("after {}", drill.name);
         books.assert_unchanged(&running, &when).await;
     }
-    println!("exit codes: {verdicts:?}");
+    assert!(
+        wrong.is_empty(),
+        "{wrong:?} broke an invariant, or had no fault or no order; see {}",
+        folder.keep().display()
+    );
 }
