@@ -54,15 +54,14 @@ async fn no_kind_of_drill_changes_what_the_merchant_sees() {
         let run = Path::new(said["folder"].as_str().unwrap()).join("run.json");
         let run = Run::read(&run).unwrap();
         println!("{}: {:?}, {:?}", drill.name, run.grade(), run.invalid);
-        let mut is_broken = false;
+        let mut is_proven = run.invalid.is_none() && !run.faults.is_empty();
         for verdict in &run.checks {
             if matches!(verdict.outcome, Outcome::Fail | Outcome::Undecided) {
                 println!("  {}: {}", verdict.check, verdict.summary);
+                is_proven &= TIMED_CHECKS.contains(&verdict.check.as_str());
             }
-            is_broken |=
-                verdict.outcome == Outcome::Fail && !TIMED_CHECKS.contains(&verdict.check.as_str());
         }
-        if is_broken || run.faults.is_empty() || test_orders(&running) == before {
+        if !is_proven || test_orders(&running) == before {
             wrong.push(drill.name);
         }
         let when = format!("after {}", drill.name);
@@ -70,7 +69,7 @@ async fn no_kind_of_drill_changes_what_the_merchant_sees() {
     }
     assert!(
         wrong.is_empty(),
-        "{wrong:?} broke an invariant, or had no fault or no order; see {}",
+        "{wrong:?} did not prove each invariant, or placed no order; see {}",
         folder.keep().display()
     );
 }
