@@ -419,10 +419,11 @@ proptest! {
 
     #[test]
     fn a_counterexample_is_a_violation_by_itself(seed in any::<u64>(), operations in 8..40_usize, width in 2..40_u64, audited in any::<bool>()) {
-        // The proof must be a violation even without all other reads.
+        // The proof must be a violation even without the other reads. The first one stays, because
+        // it gives the initial stock, and another read would take its place.
         let lines = mutated(sequential(seed, operations, width, (false, audited)), seed);
         if let Decision::Violated { proof, .. } = decided(&lines) {
-            let start = lines.iter().enumerate().filter(|(at, line)| proof.contains(at) || line.op != Op::Read);
+            let start = lines.iter().enumerate().filter(|(at, line)| *at == 0 || proof.contains(at) || line.op != Op::Read);
             let kept: Vec<Operation> = start.map(|(_, line)| line.clone()).collect();
             prop_assert!(!matches!(decided(&kept), Decision::Explained), "{proof:?} {lines:#?}");
         }
