@@ -204,6 +204,11 @@ pub(crate) fn run(nightly: bool, partition: Option<&str>) -> anyhow::Result<u8> 
             postgres.url(PASSWORD, "postgres"),
         ),
         ("STOREFRONT_TEST_REDIS", redis.url()),
+        // Otherwise property tests draw new cases in each run, and one commit passes or fails by chance.
+        (
+            "PROPTEST_RNG_SEED",
+            env::var("TEST_SEED").unwrap_or_else(|_| "1".to_owned()),
+        ),
     ];
     let mut check = Check {
         environment,
