@@ -1,5 +1,7 @@
 //! A code proves an address. It is hard to guess, and reveals nothing.
 
+use std::time::{SystemTime, UNIX_EPOCH};
+
 use axum::{
     Json, Router,
     extract::Path,
@@ -16,6 +18,15 @@ use super::running::Running;
 fn kind(answer: &(u16, Value)) -> (u16, &str) {
     let uri = answer.1["type"].as_str().unwrap_or_default();
     (answer.0, uri.rsplit('/').next().unwrap())
+}
+
+/// The limits count by the hour of the clock, so a test of one must not run into the next hour.
+async fn not_at_the_end_of_an_hour() {
+    until("the next hour", async || {
+        let now = SystemTime::now().duration_since(UNIX_EPOCH).unwrap();
+        now.as_secs() % 3_600 < 3_570
+    })
+    .await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -81,6 +92,7 @@ async fn known_and_unknown_addresses_get_the_same_responses() {
 #[tokio::test(flavor = "multi_thread")]
 async fn strangers_cannot_lock_an_owner_out() {
     let running = Running::start().await;
+    not_at_the_end_of_an_hour().await;
     let ada = json!({"email": "ada@example.org"});
     let start = async |browser: &Client| browser.post("/v1/sign-in/start", &ada).await.parts();
     let verify = async |browser: &Client, code: &str| {
@@ -128,6 +140,7 @@ async fn strangers_cannot_lock_an_owner_out() {
 #[tokio::test(flavor = "multi_thread")]
 async fn nobody_can_flood_a_phone_with_codes() {
     let running = Running::start().await;
+    not_at_the_end_of_an_hour().await;
     let number = json!({"phone_number": "+49 30 123456"});
     for nth in 1..=3 {
         let started = running.request_code(&nth.to_string(), &number).await;
@@ -188,6 +201,7 @@ async fn a_copied_contact_opens_its_account() {
 async fn sms_go_to_chosen_countries_and_have_limits() {
     let flags = ["--sms-countries", "DE,AT", "--sms-per-client", "2"];
     let running = Running::start_with(&[&flags[..], &["--sms-per-hour", "3"]].concat()).await;
+    not_at_the_end_of_an_hour().await;
     let start = async |client: &str, number: &str| {
         let body = json!({"phone_number": number});
         running.request_code(client, &body).await
@@ -209,6 +223,7 @@ async fn sms_go_to_chosen_countries_and_have_limits() {
 #[tokio::test(flavor = "multi_thread")]
 async fn customers_of_one_school_sign_in() {
     let running = Running::start_with(&["--codes-per-client", "130"]).await;
+    not_at_the_end_of_an_hour().await;
     for nth in 0..130 {
         let body = json!({"email": format!("{nth}@example.org")});
         assert_eq!(running.request_code("school", &body).await.0, 202);

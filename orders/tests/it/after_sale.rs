@@ -313,7 +313,8 @@ async fn a_link_shows_the_status_and_with_the_postcode_the_order() {
         .expect(400)
         .json();
     get(format!("{id}/invoice")).await.expect(401).json();
-    get(format!("{id}/track?token=x{}", &token[1..]))
+    let wrong = if token.starts_with('x') { 'y' } else { 'x' };
+    get(format!("{id}/track?token={wrong}{}", &token[1..]))
         .await
         .expect(404)
         .json();

@@ -168,9 +168,12 @@ async fn a_shop_in_texas_collects_and_reports_its_sales_tax() {
     for part in ["<h1>Receipt</h1>", "Sales tax", "EIN: 12-3456789"] {
         receipt.has(part);
     }
-    for part in ["VAT", "Directive", "Net ", "Invoice"] {
+    for part in ["Directive", "Net ", "Invoice"] {
         assert!(!receipt.text.contains(part), "{part}: {receipt}");
     }
+    // As a word, because the random order number can contain these letters.
+    let mut words = receipt.text.split(|c: char| !c.is_alphanumeric());
+    assert!(!words.any(|word| word == "VAT"), "{receipt}");
     document(staff, &resale, "invoice").await.has("01-339");
     let note = document(staff, &mixed, "credit-note-1").await;
     note.has("<h1>Refund receipt</h1>");

@@ -15,7 +15,7 @@ fn numbers(page: &str) -> Vec<&str> {
         .skip(1)
         .map(|rest| rest.split('<').next().unwrap());
     values
-        .filter(|value| value.contains("INV-0") || value.contains("CN-0"))
+        .filter(|value| value.contains("INV-0") || value.contains("CN-00000"))
         .collect()
 }
 
