@@ -186,8 +186,7 @@ impl Relay {
         while at < rows.len() {
             let row = &rows[at];
             if parked.contains(&row.key) {
-                self.park(sql, row, "an earlier event of the same order is parked")
-                    .await?;
+                self.park(sql, row, rows::BEHIND).await?;
                 (*cursor, at) = (row.place(), at + 1);
                 continue;
             }

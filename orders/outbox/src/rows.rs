@@ -145,8 +145,11 @@ pub(crate) async fn parked_count(sql: &mut PgConnection, sink: &str) -> Result<i
     count.fetch_one(sql).await
 }
 
-/// Parks a row and moves the cursor past it, in one transaction. If the order's parked events are
-/// being replayed, this row is replayed with them.
+/// The reason of a row that the sink has not refused itself.
+pub(crate) const BEHIND: &str = "an earlier event of the same order is parked";
+
+/// Parks a row and moves the cursor past it, in one transaction. If an operator has meanwhile
+/// replayed or dropped the rows that it waits for, this row is replayed too.
 pub(crate) async fn park(
     sql: &mut PgConnection,
     sink: &str,
@@ -157,7 +160,7 @@ pub(crate) async fn park(
     sqlx::query!(
         "insert into outbox_parked (sink, row_id, topic, key, sequence, payload, created_at, reason, is_replayed)
          values ($1, $2, $3, $4, $5, $6::text::jsonb, $7, $8,
-                 exists (select from outbox_parked where sink = $1 and key = $4 and is_replayed))
+                 coalesce((select bool_or(is_replayed) from outbox_parked where sink = $1 and key = $4), $9))
          on conflict (sink, row_id) do nothing",
         sink,
         row.row_id,
@@ -167,6 +170,7 @@ pub(crate) async fn park(
         row.payload,
         row.created_at,
         reason,
+        reason == BEHIND,
     )
     .execute(&mut *transaction)
     .await?;

@@ -72,7 +72,10 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
                 sink,
                 order,
             );
-            serde_json::json!({"replayed": update.execute(&mut sql).await?.rows_affected()})
+            let mut transaction = begin_without_parking(&mut sql).await?;
+            let replayed = update.execute(&mut *transaction).await?.rows_affected();
+            transaction.commit().await?;
+            serde_json::json!({"replayed": replayed})
         }
         OutboxCommand::Drop { sink, row } => drop_one(&mut sql, &sink, row).await?,
         OutboxCommand::Forget { sink, force } => {
@@ -148,13 +151,22 @@ async fn parked(sql: &mut PgConnection, limit: i64) -> Result<Vec<Parked>, sqlx:
     .await
 }
 
+/// Otherwise, this transaction and a relay that parks a later event of the order would not see each
+/// other, and that event would stay parked.
+async fn begin_without_parking(sql: &mut PgConnection) -> sqlx::Result<sqlx::PgTransaction<'_>> {
+    let mut transaction = sql.begin().await?;
+    let lock = sqlx::query("lock table outbox_parked in share row exclusive mode");
+    lock.execute(&mut *transaction).await?;
+    Ok(transaction)
+}
+
 async fn drop_one(
     sql: &mut PgConnection,
     sink: &str,
     row: i64,
 ) -> anyhow::Result<serde_json::Value> {
     ensure!(is_known(sql, sink).await?, unknown(sink));
-    let mut transaction = sql.begin().await?;
+    let mut transaction = begin_without_parking(sql).await?;
     let dropped = sqlx::query_scalar!(
         "delete from outbox_parked where sink = $1 and row_id = $2 returning key",
         sink,

@@ -142,3 +142,60 @@ async fn a_refused_event_is_parked_with_the_later_ones_of_its_order_until_it_is_
     .await;
     assert_eq!(running.outbox(&["list"])["parked"], json!([]));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_event_that_is_parked_during_a_replay_or_a_drop_is_sent_too() {
+    let running = Running::start().await;
+    let _orders = running.orders(None, &[]).await;
+    let mut sql = running.sql().await;
+    let mut blocker = running.sql().await;
+    let until_waiting = async |count: i64| {
+        let waiting =
+            "pg_stat_activity where datname = current_database() and wait_event = 'relation'";
+        until("a wait for the table", async || {
+            running.count(waiting).await >= count
+        })
+        .await;
+    };
+    let large = json!({"note": "x".repeat(300_000)}).to_string();
+    for (action, is_relay_first) in [("replay", true), ("drop", true), ("drop", false)] {
+        let order = Uuid::new_v4();
+        write(&mut sql, order, 1, &large).await;
+        let row = eventually("the refusal", async || {
+            running.outbox(&["list"])["parked"][0]["row_id"].as_i64()
+        })
+        .await;
+        running
+            .execute("update outbox_parked set payload = '{}'")
+            .await;
+        let mut command = running.outbox_command(&[action, "--sink", "redis:eu"]);
+        if action == "drop" {
+            command.args(["--row", &row.to_string()]);
+        }
+
+        let lock = "begin; lock table outbox_parked in share mode";
+        blocker.execute(lock).await.unwrap();
+        if is_relay_first {
+            write(&mut sql, order, 2, "{}").await;
+            until_waiting(1).await;
+        }
+        let mut operator = command.spawn().unwrap();
+        if !is_relay_first {
+            until_waiting(1).await;
+            write(&mut sql, order, 2, "{}").await;
+        }
+        until_waiting(2).await;
+        blocker.execute("commit").await.unwrap();
+        assert!(operator.wait().unwrap().success());
+
+        let expected = if action == "drop" { 1 } else { 2 };
+        until(&format!("the later event after {action}"), async || {
+            let events = running.events().await;
+            let of_order = events
+                .iter()
+                .filter(|event| event["subject"] == order.to_string());
+            of_order.count() == expected && running.count("outbox_parked").await == 0
+        })
+        .await;
+    }
+}

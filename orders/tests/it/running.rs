@@ -378,15 +378,16 @@ impl Running {
         count.fetch_one(&mut self.sql().await).await.unwrap()
     }
 
+    pub(crate) fn outbox_command(&self, arguments: &[&str]) -> Command {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
+        command.arg("outbox").args(arguments);
+        command.env("DATABASE_URL", &self.database_url);
+        command
+    }
+
     /// Runs `orders outbox`, and returns its JSON.
     pub(crate) fn outbox(&self, arguments: &[&str]) -> Value {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
-        let done = command
-            .arg("outbox")
-            .args(arguments)
-            .env("DATABASE_URL", &self.database_url)
-            .output()
-            .unwrap();
+        let done = self.outbox_command(arguments).output().unwrap();
         assert!(
             done.status.success(),
             "{}",
