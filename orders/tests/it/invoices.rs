@@ -426,6 +426,8 @@ async fn paid_orders_of_a_released_shop_get_the_next_numbers() {
     shop.refund_lamp(&ids[2]).await;
     shop.number(&ids[2], "credit-note-1").await;
     shop.number(&ids[3], "invoice").await;
+    // The job may still be preparing the documents that the requests have issued.
+    shop.orders.run_job("documents").await;
     // As a release left it: somebody has looked at one invoice.
     let mut sql = shop.running.sql().await;
     let released = format!(
@@ -471,6 +473,7 @@ async fn old_invoices_get_their_numbers_before_their_content() {
         shop.pay(&ids[nth]).await;
         shop.number(&ids[nth], "invoice").await;
     }
+    shop.orders.run_job("documents").await;
     // A former version left paid orders without invoices. Nobody can read them for a moment.
     let mut sql = shop.running.sql().await;
     let released = "update order_transition set at = at - interval '30 days';
@@ -479,10 +482,7 @@ async fn old_invoices_get_their_numbers_before_their_content() {
          update document_number set last = 0;";
     sql.execute(released).await.unwrap();
     sql.execute(NUMBER_PAID_ORDERS).await.unwrap();
-    // Documents whose order cannot be read wait for an hour.
-    let at_once = "update document_due set try_after = now()";
     let numbered = eventually("the numbers", async || {
-        shop.running.execute(at_once).await;
         let orders = "select order_id::text from document where content is null order by number";
         let orders: Vec<String> = sqlx::query_scalar(orders)
             .fetch_all(&mut shop.running.sql().await)
@@ -496,7 +496,6 @@ async fn old_invoices_get_their_numbers_before_their_content() {
     let readable = "alter table order_item_elsewhere rename to order_item";
     sql.execute(readable).await.unwrap();
     until("the content", async || {
-        shop.running.execute(at_once).await;
         shop.running.count("document where total = 2000").await == 3
     })
     .await;

@@ -367,9 +367,21 @@ impl Running {
         PgConnection::connect(&self.database_url).await.unwrap()
     }
 
+    /// A job may lock the same rows in another order. If PostgreSQL ends that deadlock by rolling
+    /// these statements back, they run again.
     pub(crate) async fn execute(&self, statements: &str) {
-        let statements = AssertSqlSafe(statements.to_owned());
-        self.sql().await.execute(statements).await.unwrap();
+        const DEADLOCK: &str = "40P01";
+        let mut sql = self.sql().await;
+        until("statements without a deadlock", async || {
+            match sql.execute(AssertSqlSafe(statements.to_owned())).await {
+                Ok(_) => true,
+                Err(sqlx::Error::Database(error)) if error.code().as_deref() == Some(DEADLOCK) => {
+                    false
+                }
+                Err(error) => panic!("{statements}: {error:?}"),
+            }
+        })
+        .await;
     }
 
     /// `rows` is a table, perhaps with a `where` clause.

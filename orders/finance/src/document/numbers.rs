@@ -306,7 +306,7 @@ pub(super) async fn is_due(sql: &Connections, order: OrderId) -> Result<bool, Da
     within(waits.bind(order.uuid()).fetch_one(sql)).await
 }
 
-/// Tries a document again in an hour, so that it does not keep the others waiting.
+/// Tries a document again later, so that it does not keep the others waiting.
 pub(super) async fn postpone(sql: &Connections, due: Due) -> Result<(), DatabaseError> {
     let later = sqlx::query(
         "update document_due set try_after = now() + interval '5 minutes'

@@ -24,11 +24,13 @@ async fn a_guest_withdraws_from_the_contract_and_gets_a_confirmation() {
         .header("if-match", shop.header("etag"))
         .await
         .expect_success();
-    until("the shop to have terms", async || {
-        let answer = api.at(0).get("/pages/terms").await;
-        answer.is_success()
-    })
-    .await;
+    // Any region may send the confirmation.
+    for edge in 0..api.edges.len() {
+        until("the shop to have terms", async || {
+            api.at(edge).get("/pages/terms").await.is_success()
+        })
+        .await;
+    }
 
     let shopper = api.register().await;
     shopper.add("CALM-law", 2).await.expect(200);

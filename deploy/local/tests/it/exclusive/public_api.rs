@@ -69,10 +69,9 @@ async fn caching(api: &Api) {
     // The purchase above may still cause a purge.
     let hit = eventually("an answer from the cache", async || {
         let answer = api.at(0).get(path).await;
-        answer
-            .header("cache-status")
-            .contains("hit")
-            .then_some(answer)
+        let again = api.at(0).get(path);
+        let again = again.header("if-none-match", answer.header("etag")).await;
+        (answer.header("cache-status").contains("hit") && again.status == 304).then_some(answer)
     })
     .await;
     assert!(
@@ -80,11 +79,6 @@ async fn caching(api: &Api) {
             && hit.header("x-edge-region") == "eu"
             && hit.headers.get("surrogate-key").is_none()
     );
-    let again = api
-        .at(0)
-        .get(path)
-        .header("if-none-match", hit.header("etag"));
-    again.await.expect(304);
     for internal in [
         "/internal/v1/anything",
         "/v1/prices",

@@ -98,6 +98,8 @@ async fn a_running_sale_shows_the_price_that_the_cart_has() {
         page_with(&api, page, "$6.17", true).await;
     }
     page_with(&api, CHEAP, "\"ladle\"", true).await;
+    // The cart may be at another instance of `orders` than the one that told the catalog.
+    running.settle().await;
     let browser = with_session(&api.register().await);
     add_to_cart(&browser, "LADLE", "1").await;
     let cart = browser.get("/cart").await.text;
