@@ -222,7 +222,7 @@ pub(crate) async fn unpark(
 }
 
 /// Stops the replay of an order after the sink refused a row again. The later rows of the order
-/// stay parked too.
+/// stay parked too, unless an operator has meanwhile dropped the refused one.
 pub(crate) async fn refused_again(
     sql: &mut PgConnection,
     sink: &str,
@@ -231,7 +231,7 @@ pub(crate) async fn refused_again(
 ) -> Result<(), sqlx::Error> {
     let update = sqlx::query!(
         "update outbox_parked set is_replayed = false, reason = case when row_id = $3 then $4 else reason end
-         where sink = $1 and key = $2",
+         where sink = $1 and key = $2 and exists (select from outbox_parked where sink = $1 and row_id = $3)",
         sink,
         row.key,
         row.row_id,

@@ -82,7 +82,7 @@ pub async fn outbox_tool(args: OutboxArgs) -> anyhow::Result<()> {
             if !force && !rows::lock(&mut sql, &sink).await? {
                 confirm_forgetting(&sink)?;
             }
-            let mut transaction = sql.begin().await?;
+            let mut transaction = begin_without_parking(&mut sql).await?;
             sqlx::query!("delete from outbox_parked where sink = $1", sink)
                 .execute(&mut *transaction)
                 .await?;

@@ -198,4 +198,37 @@ async fn an_event_that_is_parked_during_a_replay_or_a_drop_is_sent_too() {
         })
         .await;
     }
+
+    // The sink refuses a replayed event again, and the relay notes that only after its drop.
+    let order = Uuid::new_v4();
+    write(&mut sql, order, 1, &large).await;
+    write(&mut sql, order, 2, "{}").await;
+    let row = eventually("two parked events", async || {
+        let listed = running.outbox(&["list"]);
+        listed["parked"].get(1)?;
+        listed["parked"][0]["row_id"].as_i64()
+    })
+    .await;
+    let replay = "begin; update outbox_parked set is_replayed = true";
+    sql.execute(replay).await.unwrap();
+    let lock = blocker.execute("begin; lock table outbox_parked in share mode");
+    let mut command = running.outbox_command(&["drop", "--sink", "redis:eu", "--row"]);
+    let (locked, mut operator) = tokio::join!(lock, async {
+        until_waiting(1).await;
+        let operator = command.arg(row.to_string()).spawn().unwrap();
+        until_waiting(2).await;
+        sql.execute("commit").await.unwrap();
+        operator
+    });
+    locked.unwrap();
+    until_waiting(2).await;
+    blocker.execute("commit").await.unwrap();
+    assert!(operator.wait().unwrap().success());
+    until("the event behind the dropped one", async || {
+        let events = running.events().await;
+        events
+            .iter()
+            .any(|event| event["subject"] == order.to_string())
+    })
+    .await;
 }
