@@ -5,7 +5,7 @@
 
 use std::{
     sync::{Arc, PoisonError, RwLock},
-    time::Duration,
+    time::{Duration, Instant},
 };
 
 use orders_api::{Business, BusinessDetails, PublicBusiness, StoredBusiness, messages};
@@ -54,6 +54,8 @@ pub struct Known {
     pub zone: Zone,
     /// The country of the business, or else of the default market, such as `DE`. Empty without both.
     pub country: String,
+    /// When the read began. A slow read does not replace a later one.
+    read_at: Instant,
 }
 
 /// The result of a change.
@@ -88,6 +90,7 @@ impl BusinessStore {
             version: 0,
             zone: Zone::utc(),
             country: String::new(),
+            read_at: Instant::now(),
         };
         Self {
             sql,
@@ -127,6 +130,7 @@ impl BusinessStore {
     }
 
     pub async fn read(&self) -> Result<Known, DatabaseError> {
+        let read_at = Instant::now();
         let row = within(sqlx::query(READ).fetch_one(&self.sql)).await?;
         let stored: Option<Json<Business>> = row.try_get("value")?;
         let business = stored.map_or_else(|| (*self.default).clone(), |stored| stored.0);
@@ -150,9 +154,12 @@ impl BusinessStore {
             business,
             details,
             presets_of: presets_of.and_then(|code| code.parse().ok()),
+            read_at,
         };
         let mut last = self.known.write().unwrap_or_else(PoisonError::into_inner);
-        *last = Arc::new(known.clone());
+        if last.read_at <= read_at {
+            *last = Arc::new(known.clone());
+        }
         Ok(known)
     }
 
