@@ -211,6 +211,7 @@ async fn store_credit_waits_for_the_upgrade_and_reaches_only_its_customer() {
     let staff = as_owner(&orders);
     let shopper = new_guest(&orders);
     let order = bought(&shop.provider, &shopper, 3).await;
+    shop.comes_to(&order, "captured").await;
     orders.settle().await;
     ship(&staff, &order).await;
 
