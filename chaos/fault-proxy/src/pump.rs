@@ -166,7 +166,7 @@ impl<'a> Pump<'a> {
             }
             read = self.from.read_buf(&mut room), if reads => {
                 let read = read?;
-                self.took(read, way);
+                self.took(read);
                 Ok(Step::Moved)
             }
             () = until(wake), if wake.is_some() => Ok(Step::Moved),
@@ -185,15 +185,17 @@ impl<'a> Pump<'a> {
         }
     }
 
-    fn took(&mut self, bytes: usize, way: &Impairment) {
+    fn took(&mut self, bytes: usize) {
         if bytes == 0 {
             self.is_over = true;
             return;
         }
+        // A fault may have begun since the step did, and before these bytes were sent.
+        let way = self.direction.of(&self.link.condition.borrow());
         let sent = self
             .link
             .line(self.direction)
-            .take(self.link.began.elapsed(), bytes, way);
+            .take(self.link.began.elapsed(), bytes, &way);
         let draw = if way.jitter_us == 0 {
             0.0
         } else {
