@@ -165,7 +165,10 @@ mod tests {
             write(&shared, &mut store).unwrap();
         }
         store.close().unwrap();
-        let database = fs::read(folder.path().join("state/sled/db")).unwrap();
+        let file = folder.path().join("state/sled/db");
+        // sled's threads release the lock a moment later. A real start is in another process.
+        fs::File::open(&file).unwrap().lock().unwrap();
+        let database = fs::read(file).unwrap();
         assert!(!database.windows(8).any(|bytes| bytes == b"Jane Doe"));
         assert_eq!(
             load().0.inventory.state_hash(),
