@@ -86,6 +86,22 @@ async fn low_stock_is_highlighted_unless_backorders_are_allowed() {
 }
 
 #[tokio::test]
+async fn stock_that_cannot_be_read_does_not_look_sold_out() {
+    let names = json!({"items": [listed("LAMP", "Desk lamp")]});
+    let shop = Shop::start(&[
+        ("GET stock", 503, json!({})),
+        ("GET products/variants", 200, names),
+    ])
+    .await;
+    for path in ["/stock?q=desk", "/products/table"] {
+        let page = shop.open(path).await;
+        page.has("Desk lamp");
+        page.has("The stock is not available now.");
+        assert!(!page.text.contains(">0</b>"), "{page}");
+    }
+}
+
+#[tokio::test]
 async fn only_a_backorder_limit_of_the_merchant_is_shown_as_a_number() {
     for (units, is_shown) in [(987, true), (catalog_api::UNLIMITED_BACKORDERS, false)] {
         let mut lamp = stock("LAMP", 4);
