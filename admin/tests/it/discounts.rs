@@ -119,3 +119,19 @@ async fn a_gift_card_can_be_blocked_and_allowed_again() {
         assert_eq!(got["is_blocked"], !is_blocked);
     }
 }
+
+#[tokio::test]
+async fn a_discount_keeps_its_markets_while_their_list_is_not_available() {
+    let shop = shop().await;
+    let mut regional = sale();
+    regional["conditions"] = json!({"markets": ["eu"]});
+    shop.services()
+        .set("GET discounts/weekend%2Dsale", 200, regional);
+    shop.services().set("GET markets", 503, json!({}));
+    let target = "/do/discounts/weekend-sale";
+    shop.submit("/discounts/weekend-sale", target, &[])
+        .await
+        .expect(303);
+    let saved = shop.got("PATCH discounts/weekend-sale").unwrap();
+    assert_eq!(saved["conditions"]["markets"], json!(["eu"]));
+}

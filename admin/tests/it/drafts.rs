@@ -23,13 +23,14 @@ async fn an_edit_keeps_all_that_a_draft_says() {
     let fields = json!({
         "delivery_address": address(), "billing": {"address": address(), "company": "Ada Ltd"}, "contact": {"email": "ada@example.org"},
         "lines": [{"sku": "LAMP", "quantity": 2}], "currency": "USD", "shipping_method": "of-the-hook", "discount": {"amount": 450},
-        "free_shipping": true, "tax_exemption": "R-17", "follows": "1",
+        "free_shipping": true, "tax_exemption": "R-17", "follows": "1", "way_to_pay": "invoice",
     });
     let mut draft = fields.clone();
     draft["id"] = json!("2");
     let names = json!({"skus": {"LAMP": {"name": "LAMP"}}});
     let answers = [
         ("GET drafts/2", 200, draft),
+        ("GET markets", 503, json!({})),
         ("POST products/names", 200, names),
     ];
     let shop = Shop::start(&answers).await;
