@@ -213,7 +213,7 @@ pub mod paths {
     pub const CHECKOUT_STATE: &str = "/v1/orders/checkout/{idempotency_key}";
     pub const ORDERS: &str = "/v1/orders";
     pub const ORDER: &str = "/v1/orders/{id}";
-    /// `POST`, signed, from the payment provider; not routed by edges.
+    /// `POST`, signed, from the payment provider.
     pub const PAYMENT_WEBHOOKS: &str = "/v1/payments/webhooks";
     /// `POST` [`crate::CancelRequest`]: one's own order, as far as it was not shipped.
     pub const CANCEL: &str = "/v1/orders/{id}/cancel";

@@ -127,6 +127,10 @@ impl Storefront {
         body: Bytes,
     ) -> Result<Answer, Problem> {
         let instances = match (is_about_placed_orders(target.1), &self.database_region) {
+            // A webhook needs PostgreSQL and no cart, and may have to confirm a hold.
+            _ if target.1.starts_with(paths::PAYMENT_WEBHOOKS) => {
+                self.upstream.selling_first(self.orders_beside_database())
+            }
             (true, Some(_)) => self.orders_beside_database(),
             (true, None) => self.upstream.beside_primary(self.orders_for(headers)),
             (false, _) => self.orders_for(headers),

@@ -63,6 +63,23 @@ async fn requests_about_placed_orders_follow_the_primary_there_and_back() {
 }
 
 #[tokio::test]
+async fn payment_webhooks_go_beside_the_primary_while_that_instance_can_sell() {
+    let (edge, [eu, us]) = start(&[]).await;
+    eu.report(Report {
+        is_steady: true,
+        ..report("eu", 80)
+    });
+    for (beside_primary, receiver) in [(report("us", 1), "us"), (without_leader("us"), "eu")] {
+        us.report(beside_primary);
+        soon(receiver, async || {
+            let webhook = edge.post("/v1/payments/webhooks?shop=1", json!({}));
+            webhook.await.text == receiver
+        })
+        .await;
+    }
+}
+
+#[tokio::test]
 async fn a_checkout_that_waited_in_vain_for_the_leader_goes_to_another_region() {
     let (edge, [eu, us]) = start(&[]).await;
     us.report(Report {
