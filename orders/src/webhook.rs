@@ -9,6 +9,7 @@ use axum::{
 };
 use http::{HeaderMap, StatusCode};
 use orders_checkout::PaymentRecovery;
+use orders_db::DatabaseError;
 use orders_finance::Ledger;
 use orders_http::{Routes, unavailable};
 use orders_payments::{EventError, Subject};
@@ -49,21 +50,24 @@ fn refused(error: EventError) -> ProblemResponse {
 }
 
 /// Most events tell of the payment of an order that its checkout records by itself.
-async fn changes_nothing(store: &PaymentStore, subject: &Subject) -> bool {
+async fn changes_nothing(store: &PaymentStore, subject: &Subject) -> Result<bool, DatabaseError> {
     let Subject::Payment {
         order,
         reference,
         has_ended: false,
     } = subject
     else {
-        return false;
+        return Ok(false);
     };
-    let mut recorded = store.order(*order, reference.as_deref()).await;
-    if matches!(recorded, Ok(None)) {
+    let mut recorded = store.order(*order, reference.as_deref()).await?;
+    if recorded.is_none() {
         tokio::time::sleep(CHECKOUT_GRACE).await;
-        recorded = store.order(*order, reference.as_deref()).await;
+        recorded = store.order(*order, reference.as_deref()).await?;
     }
-    matches!(recorded, Ok(Some(Recorded::Stands | Recorded::Cancelled)))
+    Ok(matches!(
+        recorded,
+        Some(Recorded::Stands | Recorded::Cancelled)
+    ))
 }
 
 fn accepted(outcome: &'static str) -> Response {
@@ -71,7 +75,7 @@ fn accepted(outcome: &'static str) -> Response {
     StatusCode::OK.into_response()
 }
 
-/// `false`: the provider must send the event again.
+/// Safe to repeat, also at the same time. `false`: the provider must send the event again.
 async fn handle_event(app: &App, subject: Subject) -> bool {
     let ledger = &app.ledger;
     match subject {
@@ -81,7 +85,7 @@ async fn handle_event(app: &App, subject: Subject) -> bool {
     }
 }
 
-/// Handles a signed event once. The event names an order, and the shop asks the provider for the
+/// Handles a signed event. The event names an order, and the shop asks the provider for the
 /// state of its payment.
 #[utoipa::path(post, tag = "payment_routes", path = orders_api::paths::PAYMENT_WEBHOOKS, extensions(("x-audience" = json!("provider"))),
     request_body(content = String, content_type = "application/json"),
@@ -100,24 +104,32 @@ pub(crate) async fn webhook(
     let provider = settlement.payments.name();
     let store = &settlement.store;
     let again = || unavailable("this event cannot be taken now; send it again");
-    let subject = match event.subject {
-        Some(subject) if !changes_nothing(store, &subject).await => subject,
-        _ => return Ok(accepted("taken")),
+    let Some(subject) = event.subject else {
+        return Ok(accepted("taken"));
     };
-    match store.take_event(provider, &event.id, now).await {
-        Ok(true) => {}
-        Ok(false) => return Ok(accepted("repeated")),
-        // A paid order needs only the provider and the inventory, and is safe to finish twice.
+    let is_repeated = match changes_nothing(store, &subject).await {
+        Ok(true) => return Ok(accepted("taken")),
+        Ok(false) => store.has_event(provider, &event.id).await,
+        Err(error) => Err(error),
+    };
+    match &is_repeated {
+        Ok(false) => {}
+        Ok(true) => return Ok(accepted("repeated")),
+        // A paid order needs only the provider and the inventory.
         Err(_) if matches!(subject, Subject::Payment { .. }) => {}
         Err(error) => {
             tracing::info!(%error, "a webhook cannot be taken");
             return Err(again());
         }
     }
+    orders_db::fault::after("event");
     if !handle_event(&app, subject).await {
-        // The provider sends the event again, and the shop must not ignore it then.
-        let _ = store.give_event_back(provider, &event.id).await;
         return Err(again());
+    }
+    // An earlier record would outlast a crash or a timeout, and make the shop ignore the provider's next
+    // attempt. Without a record, a repeat only costs a request to the provider.
+    if is_repeated.is_ok() {
+        let _ = store.take_event(provider, &event.id, now).await;
     }
     Ok(accepted("taken"))
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use reqwest::Method;
 use serde_json::json;
-use test_support::{Client, eventually};
+use test_support::{Client, ServiceProcess, eventually};
 
 use super::{
     paying::{
@@ -213,6 +213,27 @@ async fn a_pending_payment_is_finished_by_the_providers_word() {
     );
     let taken = running.count("payment_event").await;
     assert_eq!(taken, 1, "an event sent twice is taken once");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_event_that_a_crash_interrupted_is_handled_at_its_next_delivery() {
+    let (mut shop, mut heard) = shop_with_webhooks().await;
+    (shop.hold_ms, shop.reconcile_after_ms) = (LONG_MS, NEVER_MS);
+    let mut crashing = shop.orders(Some("after-event")).await;
+    let ada = shop.shopper(&crashing, 1).await;
+    assert_eq!(pay(&ada, &key(), "pm_card_pending").await.unwrap().0, 504);
+    let event = tokio::time::timeout(Duration::from_secs(30), heard.recv()).await;
+    let (signature, body) = event.unwrap().unwrap();
+    let delivery = |orders: &ServiceProcess| {
+        let request = Client::new(orders.http).request(Method::POST, "/v1/payments/webhooks");
+        let request = request.body(body.clone());
+        request.header("stripe-signature", &signature)
+    };
+    assert!(delivery(&crashing).try_send().await.is_err());
+    crashing.crashed().await;
+    let orders = shop.orders(None).await;
+    delivery(&orders).await.expect(200);
+    assert_eq!(shop.running.count("shop_order").await, 1);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -197,8 +197,7 @@ impl PaymentStore {
         Ok(waiting.await?.into_iter().map(OrderId::new).collect())
     }
 
-    /// Records a webhook event. Returns `false` if PostgreSQL already has it, so that each event is
-    /// handled once.
+    /// Records a webhook event that was handled. Returns `false` if PostgreSQL already has it.
     pub async fn take_event(
         &self,
         provider: &str,
@@ -218,7 +217,14 @@ impl PaymentStore {
         Ok(taken.await?.rows_affected() == 1)
     }
 
-    /// Deletes an event that could not be handled, so that the provider's next attempt is handled.
+    /// Returns whether [`Self::take_event`] has recorded the event.
+    pub async fn has_event(&self, provider: &str, id: &str) -> Result<bool, DatabaseError> {
+        let found = sqlx::query("select from payment_event where provider = $1 and id = $2");
+        let found = found.bind(provider).bind(id).fetch_optional(&self.sql);
+        Ok(within(found).await?.is_some())
+    }
+
+    #[deprecated(note = "a crash would lose the event; call `take_event` after handling it")]
     pub async fn give_event_back(&self, provider: &str, id: &str) -> Result<(), DatabaseError> {
         within(async {
             sqlx::query!(
