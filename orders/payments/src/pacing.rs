@@ -13,6 +13,10 @@ use crate::rate_limiter::RateLimiter;
 /// How far ahead the work after a sale takes turns, and so the longest that a shopper waits behind it.
 const AFTER_SALE_HORIZON: Duration = Duration::from_millis(250);
 
+/// The work after a sale yields more than the limit requires, and a rush can end within seconds. So it
+/// speeds up sooner than requests that have met the limit of their endpoint.
+const AFTER_SALE_RECOVERY: Duration = Duration::from_secs(3);
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Priority {
     Shopper,
@@ -29,7 +33,7 @@ impl Pacing {
     pub(crate) fn new(now: Instant) -> Self {
         Self {
             endpoints: HashMap::new(),
-            after_sale: RateLimiter::new(now),
+            after_sale: RateLimiter::new(now).recovering_every(AFTER_SALE_RECOVERY),
         }
     }
 
@@ -137,6 +141,18 @@ mod tests {
         assert!(captured >= 2_400 / 2, "{captured} captured");
         let (paid_as_equals, _) = run(("capture", Priority::Shopper));
         assert!(paid_as_equals < 3_600 * 3 / 4, "{paid_as_equals} paid");
+    }
+
+    #[test]
+    fn a_backlog_speeds_up_soon_after_the_rush_that_slowed_it() {
+        let capture = ("capture", Priority::AfterSale);
+        let began = Instant::now();
+        let mut pacing = Pacing::new(began);
+        pacing.refused(capture, true, began, SECOND);
+        let ticks = (0..1_500).map(|tick| began + tick * SECOND / 100);
+        let started = ticks.filter(|now| pacing.start(capture, *now, *now).is_ok());
+        let in_last_second = started.filter(|now| *now >= began + 14 * SECOND).count();
+        assert!(in_last_second >= 10, "{in_last_second}");
     }
 
     #[test]

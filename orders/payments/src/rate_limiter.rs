@@ -25,6 +25,7 @@ const SHORTEST_GAP: Duration = Duration::from_millis(1);
 #[derive(Clone, Debug)]
 pub(crate) struct RateLimiter {
     gap: Duration,
+    recovery_interval: Duration,
     /// The next request may start at this time.
     next: Instant,
     /// The last change of `gap`, and the number of times that it became shorter since a refusal.
@@ -53,6 +54,7 @@ impl RateLimiter {
     pub(crate) fn new(now: Instant) -> Self {
         Self {
             gap: Duration::ZERO,
+            recovery_interval: RECOVERY_INTERVAL,
             next: now,
             changed: now,
             calm: 0,
@@ -63,10 +65,18 @@ impl RateLimiter {
         }
     }
 
+    /// Shortens the gap after this time without a refusal, instead of [`RECOVERY_INTERVAL`].
+    pub(crate) fn recovering_every(self, recovery_interval: Duration) -> Self {
+        Self {
+            recovery_interval,
+            ..self
+        }
+    }
+
     /// Returns the start of the next request, if that is before `latest`. Otherwise, returns how
     /// long the requests before it will take.
     pub(crate) fn start(&mut self, now: Instant, latest: Instant) -> Result<Instant, Duration> {
-        if !self.gap.is_zero() && now.duration_since(self.changed) >= RECOVERY_INTERVAL {
+        if !self.gap.is_zero() && now.duration_since(self.changed) >= self.recovery_interval {
             let shorter = SHORTER_PERCENT[self.calm.min(SHORTER_PERCENT.len() - 1)];
             self.gap = self.gap * (100 - shorter) / 100;
             if self.gap < SHORTEST_GAP {

@@ -30,10 +30,14 @@ impl Settlement {
         };
         let settlement = self.clone();
         tokio::spawn(async move {
+            let enqueue = async || settlement.store.make_due(order).await.map_err(Into::into);
             // From another continent, a capture would lock the order for seconds.
             let done = match is_far {
-                true => settlement.store.make_due(order).await.map_err(Into::into),
-                false => (settlement.capture(order, reference.as_deref()).await).map(drop),
+                true => enqueue().await,
+                false => match settlement.capture(order, reference.as_deref()).await {
+                    Err(SettlementError::Payment(PaymentError::Busy(_))) => enqueue().await,
+                    done => done.map(drop),
+                },
             };
             drop(permit);
             if let Err(error) = done {
@@ -52,7 +56,7 @@ impl Captures<'_> {
     /// Waiting for the rate limit is no attempt.
     async fn requeue(&self, order: OrderId) -> Result<(), DatabaseError> {
         let requeue = sqlx::query(
-            "update payment set attempts = attempts - 1, due_at = now() + interval '1 s'
+            "update payment set attempts = attempts - 1, due_at = now()
              where order_id = $1 and state = 'authorised' and attempts > 0",
         );
         let requeued = within(requeue.bind(order.uuid()).execute(&self.0.store.sql));

@@ -139,9 +139,12 @@ impl<Q: Queue> Runner<'_, Q> {
             if !is_pass_open {
                 self.job.succeeded();
             }
+            // Waiting for the next poll instead would leave much of a party's rate limit unused.
+            let rest_ends = self.slots().rest_ends(began);
             let woken = async {
                 tokio::select! {
                     () = rung => {}
+                    () = sleep_until(rest_ends.unwrap_or(began)), if rest_ends.is_some() => {}
                     () = self.slot_freed.notified() => {}
                 }
             };
@@ -213,6 +216,9 @@ mod tests {
 
     const SLOTS: usize = 10;
 
+    /// The party refuses this item, and takes none for a second.
+    const RATE_LIMITED: u64 = 0;
+
     /// An item is the number of milliseconds that its party takes.
     #[derive(Default)]
     struct Fake {
@@ -266,7 +272,10 @@ mod tests {
             self.most_running.fetch_max(running, Relaxed);
             sleep(Duration::from_millis(ms)).await;
             self.running.fetch_sub(1, Relaxed);
-            ((), Load::Coping)
+            match ms {
+                RATE_LIMITED => ((), Load::RateLimited(Duration::from_secs(1))),
+                _ => ((), Load::Coping),
+            }
         }
 
         async fn store(&self, outcomes: &[()]) -> Result<(), Self::Error> {
@@ -295,6 +304,15 @@ mod tests {
         queue.add(0, [1_000_000; 1_000]);
         queue.add(1, [200; 1_000]);
         assert_eq!(queue.run_for(10_100).await, 40 * SLOTS);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn a_party_gets_items_again_when_its_rate_limit_ends() {
+        for (ms, stored) in [(1_000, SLOTS), (1_500, 2 * SLOTS)] {
+            let queue = Fake::default();
+            queue.add(0, [RATE_LIMITED; SLOTS].into_iter().chain([200; SLOTS]));
+            assert_eq!(queue.run_for(ms).await, stored);
+        }
     }
 
     #[tokio::test(start_paused = true)]

@@ -105,6 +105,12 @@ impl<P: Clone + Eq + Hash> Slots<P> {
         }
     }
 
+    /// When the next of the parties that rest at `now` takes items again.
+    pub(super) fn rest_ends(&self, now: Instant) -> Option<Instant> {
+        let ends = self.0.values().map(|party| party.resting_until);
+        ends.filter(|end| *end > now).min()
+    }
+
     pub(super) fn take(&mut self, party: &P, concurrency: Concurrency, now: Instant) {
         let party = self.0.entry(party.clone()).or_insert(Party {
             concurrency,
