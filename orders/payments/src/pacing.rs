@@ -13,6 +13,9 @@ use crate::rate_limiter::RateLimiter;
 /// How far ahead the work after a sale takes turns, and so the longest that a shopper waits behind it.
 const AFTER_SALE_HORIZON: Duration = Duration::from_millis(250);
 
+/// Captures, refunds and their reads share these turns. They keep a tenth of Stripe's usual limit.
+const AFTER_SALE_LONGEST_GAP: Duration = Duration::from_millis(100);
+
 /// The work after a sale yields more than the limit requires, and a rush can end within seconds. So it
 /// speeds up sooner than requests that have met the limit of their endpoint.
 const AFTER_SALE_RECOVERY: Duration = Duration::from_secs(3);
@@ -33,7 +36,8 @@ impl Pacing {
     pub(crate) fn new(now: Instant) -> Self {
         Self {
             endpoints: HashMap::new(),
-            after_sale: RateLimiter::new(now).recovering_every(AFTER_SALE_RECOVERY),
+            after_sale: RateLimiter::new(now)
+                .with_bounds(AFTER_SALE_LONGEST_GAP, AFTER_SALE_RECOVERY),
         }
     }
 
@@ -73,8 +77,7 @@ impl Pacing {
         pause: Duration,
     ) {
         if is_account && (priority == Priority::AfterSale || self.after_sale.is_in_use(now)) {
-            // Shoppers who were refused repeat their requests first.
-            self.after_sale.yield_half(now, 2 * pause);
+            self.after_sale.yield_half(now, pause);
             if priority == Priority::Shopper {
                 self.endpoint(endpoint, now).pause(now, pause);
             }
@@ -144,15 +147,18 @@ mod tests {
     }
 
     #[test]
-    fn a_backlog_speeds_up_soon_after_the_rush_that_slowed_it() {
+    fn a_backlog_keeps_some_turns_in_a_rush_and_speeds_up_soon_after_it() {
         let capture = ("capture", Priority::AfterSale);
         let began = Instant::now();
         let mut pacing = Pacing::new(began);
         pacing.refused(capture, true, began, SECOND);
-        let ticks = (0..1_500).map(|tick| began + tick * SECOND / 100);
-        let started = ticks.filter(|now| pacing.start(capture, *now, *now).is_ok());
-        let in_last_second = started.filter(|now| *now >= began + 14 * SECOND).count();
-        assert!(in_last_second >= 10, "{in_last_second}");
+        let mut in_second = [0; 12];
+        for ms in 0..12_000 {
+            let now = began + Duration::from_millis(ms as u64);
+            in_second[ms / 1_000] += u32::from(pacing.start(capture, now, now).is_ok());
+        }
+        assert_eq!(in_second[..3], [0, 10, 10]);
+        assert!(in_second[11] >= 20, "{in_second:?}");
     }
 
     #[test]

@@ -25,6 +25,7 @@ const SHORTEST_GAP: Duration = Duration::from_millis(1);
 #[derive(Clone, Debug)]
 pub(crate) struct RateLimiter {
     gap: Duration,
+    longest_gap: Duration,
     recovery_interval: Duration,
     /// The next request may start at this time.
     next: Instant,
@@ -54,6 +55,7 @@ impl RateLimiter {
     pub(crate) fn new(now: Instant) -> Self {
         Self {
             gap: Duration::ZERO,
+            longest_gap: LONGEST_GAP,
             recovery_interval: RECOVERY_INTERVAL,
             next: now,
             changed: now,
@@ -65,9 +67,10 @@ impl RateLimiter {
         }
     }
 
-    /// Shortens the gap after this time without a refusal, instead of [`RECOVERY_INTERVAL`].
-    pub(crate) fn recovering_every(self, recovery_interval: Duration) -> Self {
+    /// Replaces [`LONGEST_GAP`] and [`RECOVERY_INTERVAL`].
+    pub(crate) fn with_bounds(self, longest_gap: Duration, recovery_interval: Duration) -> Self {
         Self {
+            longest_gap,
             recovery_interval,
             ..self
         }
@@ -134,7 +137,7 @@ impl RateLimiter {
         }
         let seen = SECOND / self.taken.max(self.taken_before).max(1);
         let longer = self.gap * (100 + LONGER_PERCENT) / 100;
-        self.gap = (seen.max(longer) * factor).clamp(SHORTEST_GAP, LONGEST_GAP);
+        self.gap = (seen.max(longer) * factor).clamp(SHORTEST_GAP, self.longest_gap);
         self.refusal = Some(Refusal {
             until: now + pause.min(SECOND),
             taken: self.taken,
