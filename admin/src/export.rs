@@ -131,7 +131,10 @@ pub(crate) async fn orders(
     };
     let reader = Reader::new(&services, &context, staff);
     let query = query.unwrap_or_default();
-    let zone = reader.zone().await;
+    let zone = match reader.required_home().await {
+        Ok(home) => home.zone,
+        Err(error) => return error.into_response(),
+    };
     let dialect = Dialect::of(language(&headers));
     let mut sheet = sheet(dialect);
     let mut written = sheet.write_record(COLUMNS);

@@ -143,7 +143,10 @@ pub(crate) async fn download(
         Ok(orders) => orders,
         Err(error) => return error.into_response(),
     };
-    let home = reader.home().await;
+    let home = match reader.required_home().await {
+        Ok(home) => home,
+        Err(error) => return error.into_response(),
+    };
     let style = export::Style {
         zone: home.zone,
         is_in_ounces: home

@@ -110,6 +110,7 @@ async fn show_with(
         ("selects_all", query.selects_all.into()),
         ("done", query.done.into()),
         ("undo", query.undo.into()),
+        ("is_incomplete", reader.has_missed().into()),
     ]);
     view::for_seller(reader.staff.seller.as_ref(), || {
         view::in_zone(&home.zone, || {

@@ -1,6 +1,13 @@
 //! Reads the admin APIs with the token of the signed-in staff member.
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{
+    collections::BTreeMap,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 
 use accounts_api::StaffToken;
 use axum::response::{IntoResponse, Response};
@@ -20,7 +27,7 @@ use crate::{
     templates::problem_page,
 };
 
-/// Timeout of a request that a page can do without. The page then shows a link to reload it.
+/// Timeout of a request that a page can do without. The page then says that it is incomplete.
 const OPTIONAL_TIMEOUT: Duration = Duration::from_millis(1_500);
 
 /// Orders, or chunks of a long list of SKUs, that a page reads at the same time.
@@ -66,11 +73,21 @@ pub(crate) struct Home {
     pub(crate) country: Option<&'static Profile>,
 }
 
+impl Home {
+    fn of(read: &BusinessWithDetails) -> Self {
+        Self {
+            zone: read.business.zone.parse().unwrap_or_default(),
+            country: read.details.profile(),
+        }
+    }
+}
+
 pub(crate) struct Reader<'a> {
     pub(crate) services: &'a Services,
     pub(crate) context: &'a CallContext,
     pub(crate) staff: Arc<StaffToken>,
     pub(crate) values: BTreeMap<String, String>,
+    has_missed: AtomicBool,
 }
 
 impl<'a> Reader<'a> {
@@ -84,6 +101,7 @@ impl<'a> Reader<'a> {
             context,
             staff,
             values: BTreeMap::new(),
+            has_missed: AtomicBool::new(false),
         }
     }
 
@@ -144,28 +162,42 @@ impl<'a> Reader<'a> {
 
     /// `None`: the staff member may not see it, or its service does not answer in time.
     pub(crate) async fn optional(&self, path: &str) -> Option<Resource> {
-        tokio::time::timeout(OPTIONAL_TIMEOUT, self.get(path))
-            .await
-            .ok()?
-            .ok()
+        self.optional_within(OPTIONAL_TIMEOUT, self.get(path)).await
+    }
+
+    pub(crate) async fn optional_within<T>(
+        &self,
+        timeout: Duration,
+        read: impl Future<Output = Result<T, ReadError>>,
+    ) -> Option<T> {
+        match tokio::time::timeout(timeout, read).await {
+            Ok(Ok(found)) => return Some(found),
+            Ok(Err(ReadError::Refused(status, _)))
+                if status.is_client_error() && status != StatusCode::TOO_MANY_REQUESTS => {}
+            _ => self.has_missed.store(true, Ordering::Relaxed),
+        }
+        None
+    }
+
+    /// Returns whether an optional request has failed, so that something which exists may look absent.
+    pub(crate) fn has_missed(&self) -> bool {
+        self.has_missed.load(Ordering::Relaxed)
+    }
+
+    /// For files, which cannot say that they are incomplete.
+    pub(crate) async fn required_home(&self) -> Result<Home, ReadError> {
+        Ok(Home::of(&self.read("business").await?))
     }
 
     /// UTC and no country if `orders` does not answer.
     pub(crate) async fn home(&self) -> Home {
         let business = self.optional("business").await;
-        let read = business.and_then(|business| business.parse::<BusinessWithDetails>().ok());
-        read.map_or_else(Home::default, |read| Home {
-            zone: read.business.zone.parse().unwrap_or_default(),
-            country: read.details.profile(),
-        })
-    }
-
-    pub(crate) async fn zone(&self) -> Zone {
-        self.home().await.zone
+        let read = business.and_then(|business| business.parse().ok());
+        read.as_ref().map_or_else(Home::default, Home::of)
     }
 
     /// The shop's local time.
     pub(crate) async fn now(&self) -> OffsetDateTime {
-        self.zone().await.local(OffsetDateTime::now_utc())
+        self.home().await.zone.local(OffsetDateTime::now_utc())
     }
 }

@@ -129,7 +129,7 @@ pub(crate) async fn file(
         .into_owned()
         .collect();
     let reader = Reader::new(&services, &context, staff);
-    let zone = reader.zone().await;
+    let zone = reader.required_home().await?.zone;
     let now = zone.local(OffsetDateTime::now_utc());
     period::complete(&mut query, period::last_weeks(now));
     let chosen = |name: &str| {

@@ -37,6 +37,7 @@ done-erased = Das Konto ist gelöscht
 
 shop = Shop
 skip-to-content = Zum Inhalt springen
+page-is-incomplete = Ein Teil dieser Seite wurde nicht geladen. Angaben können daher fehlen oder falsch sein. Laden Sie die Seite neu, bevor Sie etwas ändern.
 search-everything = Alles durchsuchen
 order-customer-product = Bestellung, Kunde, Produkt oder SKU
 actions = Aktionen

@@ -37,6 +37,7 @@ done-erased = Account deleted
 
 shop = Shop
 skip-to-content = Skip to content
+page-is-incomplete = Part of this page did not load, so some details may be missing or wrong. Reload the page before you change anything.
 search-everything = Search everything
 order-customer-product = Order, customer, product or SKU
 actions = Actions

@@ -33,7 +33,7 @@ pub(super) async fn compare(
 ) -> Option<Comparison> {
     let uploaded_at = import.uploaded_at.filter(|_| import.state == "done")?;
     let compared = differences(reader, &uploaded_at, known, known.locations.first()?);
-    tokio::time::timeout(TIMEOUT, compared).await.ok()?.ok()
+    reader.optional_within(TIMEOUT, compared).await
 }
 
 async fn differences(

@@ -4,7 +4,13 @@
 use serde_json::json;
 use storefront_token::Permission;
 
-use crate::{example::Example, routes, shop::Shop};
+use crate::{
+    example::{Example, UUID_PREFIX},
+    routes,
+    shop::Shop,
+};
+
+const INCOMPLETE: &str = "Part of this page did not load";
 
 fn filled(path: &str) -> String {
     path.replace("{id}", "7").replace("{sku}", "7")
@@ -57,14 +63,33 @@ async fn pages_render_for_a_seller() {
 }
 
 #[tokio::test]
-async fn pages_render_when_their_optional_requests_fail() {
+async fn pages_say_when_their_optional_requests_fail() {
     let shop = Shop::start(&[]).await;
     for page in routes::ALL {
         let main = page.main.unwrap_or_default().split('?').next();
         shop.services().only = main.map(filled);
         shop.services().example = Example::Full(0);
-        shop.open(&filled(page.path)).await;
+        shop.open(&filled(page.path)).await.has(INCOMPLETE);
     }
+}
+
+#[tokio::test]
+async fn a_refused_optional_request_does_not_make_a_page_incomplete() {
+    for (status, is_incomplete) in [(403, false), (404, false), (429, true), (500, true)] {
+        let shop = Shop::start(&[("GET webhooks", status, json!({}))]).await;
+        let page = shop.open("/").await;
+        assert_eq!(page.text.contains(INCOMPLETE), is_incomplete, "{status}");
+    }
+}
+
+#[tokio::test]
+async fn no_file_is_exported_without_the_time_zone_and_country() {
+    let shop = Shop::start(&[("GET business", 503, json!({}))]).await;
+    for path in ["/orders.csv", "/sales.csv"] {
+        shop.see(path).await.expect(503);
+    }
+    let selected = vec![("items".to_owned(), format!("{UUID_PREFIX}7"))];
+    shop.post("/orders/labels.csv", selected).await.expect(503);
 }
 
 #[tokio::test]

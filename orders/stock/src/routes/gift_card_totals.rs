@@ -22,8 +22,9 @@ use utoipa::ToSchema;
 
 use crate::app::App;
 
-/// After this time, the response has the sums of the cards that were read so far.
-const READ_BUDGET: Duration = Duration::from_secs(2);
+/// After this time, the response has the sums of the cards that were read so far. The dashboard waits
+/// for 1.5 s.
+const READ_BUDGET: Duration = Duration::from_secs(1);
 
 #[derive(Debug, Serialize, ToSchema)]
 pub(super) struct GiftCardTotals {
