@@ -176,8 +176,8 @@ pub(crate) async fn ship(
 }
 
 /// Corrects the tracking number of a parcel that has left, and tells the customer. Safe to repeat.
-#[utoipa::path(post, path = admin::TRACK, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = TrackCommand,
-    params(("id" = OrderId, Path), ("number" = u32, Path)),
+#[utoipa::path(post, path = admin::TRACK, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true)), ("x-conventions" = json!(["idempotency", "version"]))), request_body = TrackCommand,
+    params(("id" = OrderId, Path), ("number" = u32, Path), IfMatch),
     responses((status = 200, body = OrderDetail), (status = 404, body = Problem), (status = 409, body = Problem)))]
 pub(crate) async fn track(
     State(app): State<Arc<App>>,
@@ -199,8 +199,8 @@ pub(crate) async fn track(
 }
 
 /// Records that a parcel arrived. Safe to repeat.
-#[utoipa::path(post, path = admin::DELIVER, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = PlainCommand,
-    params(("id" = OrderId, Path), ("number" = u32, Path)),
+#[utoipa::path(post, path = admin::DELIVER, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true)), ("x-conventions" = json!(["idempotency", "version"]))), request_body = PlainCommand,
+    params(("id" = OrderId, Path), ("number" = u32, Path), IfMatch),
     responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
 pub(crate) async fn deliver(
     State(app): State<Arc<App>>,
@@ -320,8 +320,8 @@ pub(crate) async fn refund(
 }
 
 /// Declines a return that the shopper requested. Safe to repeat.
-#[utoipa::path(post, path = admin::DECLINE_RETURN, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = PlainCommand,
-    params(("id" = OrderId, Path), ("number" = u32, Path)),
+#[utoipa::path(post, path = admin::DECLINE_RETURN, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true)), ("x-conventions" = json!(["idempotency", "version"]))), request_body = PlainCommand,
+    params(("id" = OrderId, Path), ("number" = u32, Path), IfMatch),
     responses((status = 200, body = OrderDetail), (status = 404, body = Problem)))]
 pub(crate) async fn decline_return(
     State(app): State<Arc<App>>,

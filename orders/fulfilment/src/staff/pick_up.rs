@@ -35,7 +35,7 @@ impl App {
 }
 
 /// Sends the shopper the message that the order waits. Safe to repeat.
-#[utoipa::path(post, path = admin::READY, extensions(("x-permission" = json!("ship"))), request_body = PlainCommand, params(("id" = OrderId, Path)),
+#[utoipa::path(post, path = admin::READY, extensions(("x-permission" = json!("ship")), ("x-conventions" = json!(["idempotency", "version"]))), request_body = PlainCommand, params(("id" = OrderId, Path), IfMatch),
     responses((status = 200, body = OrderDetail), (status = 409, body = Problem)))]
 pub(crate) async fn make_ready(
     State(app): State<Arc<App>>,
