@@ -61,6 +61,7 @@ mod queues;
 mod quote_hook;
 mod quotes;
 mod refund_amounts;
+mod refund_events;
 mod refunded_cards;
 mod refunds;
 mod registering;

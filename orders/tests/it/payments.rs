@@ -136,7 +136,7 @@ async fn a_shopper_pays_on_the_providers_page_and_confirms_with_the_bank() {
 
 /// A shop whose webhooks the test receives, each with its signature. The provider starts before
 /// `orders`, so the test forwards them.
-async fn shop_with_webhooks() -> (Shop, tokio::sync::mpsc::Receiver<(String, String)>) {
+pub(crate) async fn shop_with_webhooks() -> (Shop, tokio::sync::mpsc::Receiver<(String, String)>) {
     let running = Running::start().await;
     running.receive("LAMP", "eu-1", 5).await;
     let (hooks, heard) = tokio::sync::mpsc::channel::<(String, String)>(100);

@@ -42,12 +42,18 @@ async fn refunds(sql: &mut PgConnection, order: OrderId) -> sqlx::Result<Vec<Row
     find.bind(order.uuid()).fetch_all(sql).await
 }
 
-/// Returns the refunds that stay open.
+pub(super) struct Applied {
+    /// The refunds that stay open.
+    pub(super) open: Vec<Uuid>,
+    /// Whether PostgreSQL had another sum of refunds at the provider.
+    pub(super) has_new_sum: bool,
+}
+
 pub(super) async fn apply(
     sql: &Connections,
     order: OrderId,
     outflow: &Outflow,
-) -> Result<Vec<Uuid>, DatabaseError> {
+) -> Result<Applied, DatabaseError> {
     within(async {
         let mut transaction = sql.begin().await?;
         lock(&mut transaction, order).await?;
@@ -60,7 +66,8 @@ pub(super) async fn apply(
             "update payment set refunded_at_provider = $2 where order_id = $1 and refunded_at_provider <> $2",
         );
         let update = update.bind(order.uuid()).bind(at_provider);
-        let mut is_changed = update.execute(&mut *transaction).await?.rows_affected() > 0;
+        let has_new_sum = update.execute(&mut *transaction).await?.rows_affected() > 0;
+        let mut is_changed = has_new_sum;
         for (kind, total) in [(Offset::Uncaptured, outflow.uncaptured), (Offset::AtProvider, at_provider)] {
             let used = rows.iter().filter(|row| row.offset == Some(Json(kind)));
             let mut left = total - used.map(|row| row.amount.amount()).sum::<i64>();
@@ -86,7 +93,10 @@ pub(super) async fn apply(
         }
         transaction.commit().await?;
         let open = rows.iter().filter(|row| row.result.is_none());
-        Ok(open.map(|row| row.id).collect())
+        Ok(Applied {
+            open: open.map(|row| row.id).collect(),
+            has_new_sum,
+        })
     })
     .await
 }

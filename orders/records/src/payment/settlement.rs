@@ -5,7 +5,9 @@ use std::time::Duration;
 use orders_api::messages;
 use orders_db::{DatabaseError, within};
 use orders_outbox::UnitsAt;
-use orders_payments::{Captured, PaymentError, PaymentState, Payments, Refund, Refunded, Voided};
+use orders_payments::{
+    Captured, Outflow, PaymentError, PaymentState, Payments, Refund, Refunded, Voided,
+};
 use storefront_types::OrderId;
 use uuid::Uuid;
 
@@ -17,6 +19,9 @@ use crate::{OrderAggregate, StateStore, TransitionError, TransitionRequest};
 
 /// Somebody waits for the refund's decision. Without an answer, the provider's webhooks must do.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
+
+/// Limit for the reads of an order's refunds in a row. Each further one needs another change at the provider.
+const MAX_READS: u32 = 4;
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -109,8 +114,7 @@ impl Settlement {
         if refund.amount.amount() == 0 {
             return Ok(GivenBack::Refunded);
         }
-        let outflow = self.payments.outflow(order, reference).await?;
-        let open = offsets::apply(&self.store.sql, order, &outflow).await?;
+        let (outflow, open) = self.offset(order, reference).await?;
         if !open.contains(&refund.id) {
             return Ok(GivenBack::Offset);
         }
@@ -188,8 +192,7 @@ impl Settlement {
     }
 
     /// The money that the shop has refunded for changes that PostgreSQL has lost, and staff have not
-    /// repeated. From now on, it counts
-    /// in the order's balance.
+    /// repeated. From now on, it counts in the order's balance.
     pub(crate) async fn unknown_refunds(&self, order: OrderId) -> Result<i64, SettlementError> {
         let known = self.store.find(order).await?;
         let is_own = |known: &Known| !known.is_voided && known.provider == self.payments.name();
@@ -197,14 +200,17 @@ impl Settlement {
             return Ok(0);
         };
         let reference = known.reference.as_deref();
-        let outflow = match self.payments.outflow(order, reference).await {
-            Err(PaymentError::Refused(_)) => return Ok(0),
+        let outflow = match known.is_captured {
+            true => self.offset(order, reference).await.map(|(read, _)| read),
+            false => (self.payments.outflow(order, reference).await).map_err(Into::into),
+        };
+        let outflow = match outflow {
+            Err(SettlementError::Payment(PaymentError::Refused(_))) => return Ok(0),
             outflow => outflow?,
         };
-        match known.is_captured {
-            true => drop(offsets::apply(&self.store.sql, order, &outflow).await?),
-            // A cancellation before the capture has voided the payment.
-            false => self.check(order).await?,
+        // A cancellation before the capture has voided the payment.
+        if !known.is_captured {
+            self.check(order).await?;
         }
         let stored = sqlx::query_as::<_, (Uuid, i64)>(
             "select id, case when body ->> 'offset' = 'at_provider' then (body -> 'amount' ->> 'amount')::bigint else 0 end
@@ -223,11 +229,26 @@ impl Settlement {
         Ok(unsettled.clamp(0, lost))
     }
 
-    /// See [`offsets`].
-    async fn offset(&self, order: OrderId, reference: Option<&str>) -> Result<(), SettlementError> {
-        let outflow = self.payments.outflow(order, reference).await?;
-        offsets::apply(&self.store.sql, order, &outflow).await?;
-        Ok(())
+    /// See [`offsets`]. Returns what the provider has paid out, and the refunds that stay open.
+    ///
+    /// A late response may replace a newer sum, so whoever changes the sum asks the provider again.
+    async fn offset(
+        &self,
+        order: OrderId,
+        reference: Option<&str>,
+    ) -> Result<(Outflow, Vec<Uuid>), SettlementError> {
+        let mut reads = 0;
+        loop {
+            let outflow = self.payments.outflow(order, reference).await?;
+            let applied = offsets::apply(&self.store.sql, order, &outflow).await?;
+            reads += 1;
+            match applied.has_new_sum {
+                true if reads < MAX_READS => continue,
+                true => tracing::warn!(%order, "the provider's refunds keep changing"),
+                false => {}
+            }
+            return Ok((outflow, applied.open));
+        }
     }
 
     /// Looks at a payment that still waits for its capture, and notes if the provider has cancelled
