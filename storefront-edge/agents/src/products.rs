@@ -4,7 +4,6 @@ use std::time::Instant;
 
 use catalog_api::{Category, Good, Product, ProductPage, paths};
 use futures_util::{StreamExt, TryStreamExt, stream};
-use http::HeaderMap;
 use serde::de::DeserializeOwned;
 use storefront_edge_pages::{ShopVoice, encode};
 use storefront_types::{Currency, Problem, Sku};
@@ -17,9 +16,7 @@ const MAX_CONCURRENCY: usize = 8;
 
 impl Caller<'_> {
     async fn read<T: DeserializeOwned>(&self, path: &str) -> Result<T, Problem> {
-        let headers = HeaderMap::new();
-        let answer = self.shop.catalog.fetch(self.context, path, &headers);
-        answer.await?.read()
+        self.shop.fetch_goods(self.context, path).await?.read()
     }
 
     pub(crate) async fn list(

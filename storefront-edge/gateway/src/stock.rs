@@ -19,7 +19,11 @@ use std::{
     time::{Duration, Instant},
 };
 
+use bytes::Bytes;
 use catalog_api::VariantStock;
+use http::header;
+use serde_json::Value;
+use storefront_edge_traffic::upstream::Answer;
 use storefront_types::Sku;
 use time::OffsetDateTime;
 use tokio::sync::Notify;
@@ -34,6 +38,9 @@ use table::{Level, StockTable};
 /// A new edge waits this long for the inventory. Without it, shoppers see the stock that the
 /// catalog knows.
 const START_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// `Age` has whole seconds, so a new response can seem this old.
+const AGE_PRECISION: Duration = Duration::from_secs(1);
 
 pub struct LiveStock {
     table: StockTable,
@@ -94,6 +101,22 @@ impl LiveStock {
             as_of,
         });
         newest(known, from_catalog, self.is_current(now))
+    }
+
+    /// Returns the catalog's product without its stock, if that is older than this edge and the edge
+    /// has none yet to replace it. Such a response comes from Redis, which may keep it for a day.
+    pub fn without_inherited(&self, product: &Answer, now: Instant) -> Option<Bytes> {
+        let age = product.headers.get(header::AGE)?.to_str().ok()?;
+        let age = Duration::from_secs(age.parse().ok()?);
+        let uptime = now.saturating_duration_since(self.freshness.started);
+        if self.as_of().is_some() || age <= uptime + AGE_PRECISION {
+            return None;
+        }
+        let mut product: Value = serde_json::from_slice(&product.body).ok()?;
+        for variant in product.get_mut("variants")?.as_array_mut()? {
+            variant.get_mut("stock").map(Value::take);
+        }
+        serde_json::to_vec(&product).ok().map(Bytes::from)
     }
 
     /// Removes all SKUs that a complete list does not have.

@@ -53,6 +53,15 @@ pub struct Storefront {
 }
 
 impl Storefront {
+    /// Like [`Catalog::fetch`], for a response whose stock the edge shows.
+    pub async fn fetch_goods(&self, context: &CallContext, path: &str) -> Result<Answer, Problem> {
+        let mut answer = self.catalog.fetch(context, path, &HeaderMap::new()).await?;
+        if let Some(body) = self.stock.without_inherited(&answer, Instant::now()) {
+            answer.body = body;
+        }
+        Ok(answer)
+    }
+
     /// Instances of `orders`, with the region of the shopper's cart first, unless it cannot sell.
     pub(crate) fn orders_for(&self, headers: &HeaderMap) -> Vec<&str> {
         let session = self.sessions.of(headers);

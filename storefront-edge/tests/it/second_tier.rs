@@ -1,22 +1,26 @@
 //! The edges of a region share responses through Redis. They work without it, and a purged response
 //! never returns from there.
 
-use std::sync::{
-    Arc,
-    atomic::{AtomicU64, Ordering},
+use std::{
+    sync::{
+        Arc,
+        atomic::{AtomicU64, Ordering},
+    },
+    time::Duration,
 };
 
-use axum::{body::Body, response::IntoResponse};
+use axum::{Json, body::Body, response::IntoResponse};
 use http::Method;
 use serde_json::json;
 use tempfile::tempdir;
-use test_support::until;
-use tokio::time::timeout;
+use test_support::{Reply, until};
+use tokio::time::{sleep, timeout};
 use tokio_stream::StreamExt;
 
 use crate::{
     purging::region::{Cache, RegionRedis, WRITE_TIMEOUT, is_from_redis, origin},
-    scripted::{Asked, Edge, Scripted, is_hit},
+    scripted::{self, Asked, Edge, Scripted, is_hit},
+    shop::PRODUCT_ID,
 };
 
 /// Returns a path that one edge has stored, and that the other one got from Redis. Redis is
@@ -209,6 +213,23 @@ async fn catalog(changes: tokio::sync::broadcast::Sender<String>) -> Scripted {
     .await
 }
 
+/// Returns a path whose response is in Redis. The edge does not write one if Redis was slow before,
+/// so this tries several products.
+async fn written_product(edge: &Edge, eu: &RegionRedis, suffix: &str) -> String {
+    for nth in 0..20 {
+        let path = format!("/v1/products/lamp-{nth}{suffix}");
+        edge.get(&path).await;
+        let key = format!("edge:v3:shop:response:|{path}");
+        let written = until("the write", async || {
+            eu.cli(&["EXISTS", &key]).trim() == "1"
+        });
+        if timeout(WRITE_TIMEOUT, written).await.is_ok() {
+            return path;
+        }
+    }
+    panic!("the edge writes nothing to Redis");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn a_new_edge_starts_with_the_regions_responses_but_not_with_changed_products() {
     let folder = tempdir().unwrap();
@@ -217,21 +238,7 @@ async fn a_new_edge_starts_with_the_regions_responses_but_not_with_changed_produ
     let catalog = catalog(changes.clone()).await;
     let redis = ["--redis", &eu.url()];
     let one = Edge::start(&catalog, &[], &[], &redis).await;
-    // The edge does not write a response if Redis was slow before, so this tries several products.
-    let written = async |suffix: &str| {
-        for nth in 0..20 {
-            let path = format!("/v1/products/lamp-{nth}{suffix}");
-            one.get(&path).await;
-            let key = format!("edge:v3:shop:response:|{path}");
-            let written = until("the write", async || {
-                eu.cli(&["EXISTS", &key]).trim() == "1"
-            });
-            if timeout(WRITE_TIMEOUT, written).await.is_ok() {
-                return path;
-            }
-        }
-        panic!("the edge writes nothing to Redis");
-    };
+    let written = async |suffix: &str| written_product(&one, &eu, suffix).await;
     let changed = &written("").await;
     let others = [
         written("/related?a").await,
@@ -264,4 +271,66 @@ async fn a_new_edge_starts_with_the_regions_responses_but_not_with_changed_produ
         );
     }
     assert!(from_redis > 0, "no response came from Redis");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_edge_without_the_inventory_shows_no_stock_from_before_its_start() {
+    let folder = tempdir().unwrap();
+    let eu = RegionRedis::start(&folder, "eu");
+    let available = Arc::new(AtomicU64::new(7));
+    let units = available.clone();
+    let catalog = scripted::catalog(move |_| {
+        let units = units.load(Ordering::SeqCst);
+        let stock = json!({"available": units, "as_of": "2026-01-01T00:00:00Z"});
+        let price = json!({"amount": 4200, "currency": "USD"});
+        let product = json!({
+            "id": PRODUCT_ID, "handle": "lamp", "title": "Lamp", "description": "", "tags": [], "options": [], "images": [],
+            "variants": [{"sku": "LAMP", "title": "small", "options": [], "price": price, "stock": stock}],
+        });
+        let headers = [("cache-control", "s-maxage=600")];
+        std::future::ready((headers, Json(product)).into_response())
+    })
+    .await;
+    let redis = ["--redis", &eu.url()];
+    let one = Edge::start(&catalog, &[], &[], &redis).await;
+    let mut paths = Vec::new();
+    for suffix in ["-a", "-b", "-c", "-d", "-e"] {
+        paths.push(written_product(&one, &eu, suffix).await);
+    }
+    drop(one);
+    available.store(3, Ordering::SeqCst);
+    sleep(Duration::from_secs(3)).await;
+
+    let later = Edge::start(&catalog, &[], &[], &redis).await;
+    let shown = |reply: &Reply| reply.json()["variants"][0]["stock"]["available"].as_u64();
+    assert_eq!(shown(&later.get("/v1/products/desk").await), Some(3));
+    let event = first_stock_event(&later, "/v1/products/desk").await;
+    assert!(event.contains("\"available\":3"), "{event}");
+    for path in &paths {
+        // After a slow read, the edge leaves Redis alone for a second.
+        sleep(Duration::from_millis(1_100)).await;
+        let first = later.get(path).await;
+        if is_from_redis(&first) {
+            assert_eq!(shown(&first), None);
+            assert_eq!(shown(&later.get(path).await), None);
+            let event = first_stock_event(&later, path).await;
+            return assert!(!event.contains("\"available\":7"), "{event}");
+        }
+    }
+    panic!("no response came from Redis");
+}
+
+async fn first_stock_event(edge: &Edge, product: &str) -> String {
+    let mut stream = edge
+        .get(&format!("{product}/stock"))
+        .stream()
+        .await
+        .unwrap();
+    assert_eq!(stream.status(), 200);
+    let mut text = String::new();
+    while !(text.contains("data:") && text.ends_with("\n\n")) {
+        let chunk = timeout(Duration::from_secs(30), stream.chunk()).await;
+        text.push_str(std::str::from_utf8(&chunk.unwrap().unwrap().unwrap()).unwrap());
+    }
+    text
 }

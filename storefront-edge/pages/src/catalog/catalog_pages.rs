@@ -449,14 +449,17 @@ impl PageCache {
         extras: Arc<Extras>,
         now: Instant,
     ) -> Result<Arc<Rendered>, RenderError> {
-        let source = match self.responses.lookup("", &asked.source, None) {
-            Lookup::Hit(hit) => Source::Stored(hit.stored().clone()),
-            Lookup::Miss(_) if is_stale(answer) => Source::Stale {
-                body: answer.body.clone(),
+        let until = now + STALE_TTL;
+        let stored = self.responses.lookup("", &asked.source, None);
+        let source = match (stored, self.stock.without_inherited(answer, now)) {
+            (Lookup::Miss(_), without_stock) if is_stale(answer) => Source::Stale {
+                body: without_stock.unwrap_or_else(|| answer.body.clone()),
                 received: received_at(answer),
-                until: now + STALE_TTL,
+                until,
             },
-            Lookup::Miss(_) => Source::Once(answer.body.clone()),
+            (_, Some(body)) => Source::WithoutStock { body, until },
+            (Lookup::Hit(hit), None) => Source::Stored(hit.stored().clone()),
+            (Lookup::Miss(_), None) => Source::Once(answer.body.clone()),
         };
         let rendered = self.render(&asked.key, &asked.view, source, extras, now)?;
         // The first client gets the `Cache-Status` of the catalog's response.

@@ -173,7 +173,7 @@ impl PageCache {
         let shows_time = page.view == View::ProductJson;
         let is_usable = |source: &Source| match source {
             Source::Stored(stored) => self.responses.is_fresh(stored),
-            Source::Stale { until, .. } => now < *until,
+            Source::Stale { until, .. } | Source::WithoutStock { until, .. } => now < *until,
             Source::Once(_) => false,
         };
         PageState {

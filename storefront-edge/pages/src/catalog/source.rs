@@ -17,6 +17,8 @@ pub(crate) enum Source {
         received: OffsetDateTime,
         until: Instant,
     },
+    /// Stands in for a response whose stock is too old to show.
+    WithoutStock { body: Bytes, until: Instant },
     /// Usable for one request only.
     Once(Bytes),
 }
@@ -25,7 +27,7 @@ impl Source {
     pub(crate) fn body(&self) -> &Bytes {
         match self {
             Self::Stored(stored) => &stored.body,
-            Self::Stale { body, .. } | Self::Once(body) => body,
+            Self::Stale { body, .. } | Self::WithoutStock { body, .. } | Self::Once(body) => body,
         }
     }
 }

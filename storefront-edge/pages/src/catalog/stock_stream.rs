@@ -62,11 +62,7 @@ pub(crate) async fn stream(
 ) -> Response {
     // Keep the encoding of the name, because the cache has the product under this path.
     let product = uri.path().strip_suffix("/stock").unwrap_or_default();
-    let answer = match shop
-        .catalog
-        .fetch(&context, product, &HeaderMap::new())
-        .await
-    {
+    let answer = match shop.fetch_goods(&context, product).await {
         Ok(answer) if answer.status == StatusCode::OK => answer,
         Ok(other) => return other.into_response(),
         Err(problem) => return ProblemResponse(problem).into_response(),
