@@ -27,7 +27,8 @@ async fn relay(provider: String, gate: Gate) -> String {
     let forward = async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
         let request = client.request(method, format!("{provider}{uri}"));
         let response = request.headers(headers).body(body).send().await.unwrap();
-        let (status, headers) = (response.status(), response.headers().clone());
+        let status = response.status();
+        let headers = response.headers().clone();
         let body = response.bytes().await.unwrap();
         let held = gate
             .lock()
