@@ -7,7 +7,6 @@ mod faults;
 mod fresh_machine;
 mod goods;
 mod ha;
-mod harmless;
 mod health;
 mod images;
 mod logs;

@@ -2,6 +2,7 @@
 
 mod audit;
 mod country;
+mod every_drill;
 mod harmless;
 mod installed;
 mod launcher;

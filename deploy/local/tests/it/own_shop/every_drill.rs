@@ -1,6 +1,6 @@
 //! No built-in drill changes the merchant's stock, documents, reports or messages.
 
-use std::{fs, path::Path};
+use std::path::Path;
 
 use chaos::{
     check::{BOUNDED_STALENESS, CHECKOUT_SUCCESS, Outcome, RECOVERED},
@@ -15,20 +15,7 @@ use crate::{
     running::text,
 };
 
-/// Unoptimized services keep two cores busy. With the default election timeout, the leader then changes
-/// every few seconds, and a drill begins no fault in a shop that is not steady.
-const TOPOLOGY: &str = r#"
-inventory = { heartbeat = "500ms", election = "2s" }
-region = [
-    { name = "eu", location = "eu-1" },
-    { name = "us", location = "us-1" },
-    { name = "ap", location = "ap-1" },
-]"#;
-
-/// Shoppers a second.
-const RATE: &str = "2";
-
-/// These checks depend on the speed of the build. The nightly job `drills` requires them of an optimized one.
+/// These checks depend on the speed of the machine. The nightly job `drills` requires them.
 const TIMED_CHECKS: [&str; 4] = [
     BOUNDED_STALENESS,
     CHECKOUT_SUCCESS,
@@ -36,12 +23,15 @@ const TIMED_CHECKS: [&str; 4] = [
     "steady_again",
 ];
 
+/// Shoppers a second.
+const RATE: &str = "5";
+
+/// Unoptimized services saturate two cores, and a drill begins no fault in a shop that is not steady.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs an optimized `storefront` in TEST_PROGRAMS; run `.ci/nightly harmless-drills`"]
 async fn no_kind_of_drill_changes_what_the_merchant_sees() {
     let folder = tempfile::tempdir().unwrap();
-    let file = folder.path().join("topology.toml");
-    fs::write(&file, TOPOLOGY).unwrap();
-    let spec = Spec::read(Some(&file)).unwrap().with_orders_instances(2);
+    let spec = Spec::read(None).unwrap().with_orders_instances(2);
     let running = books::open(spec.with_links().with_fault_points()).await;
     let books = Books::read(&running).await;
     let mut wrong = Vec::new();
