@@ -618,6 +618,14 @@ async fn the_merchant_chooses_name_pages_and_the_currency_of_each_language() {
     assert_eq!(status, 400);
     assert_eq!(kind.as_str(), "invalid-request");
     assert_eq!(problem["invalid_params"][0]["name"], json!("color"));
+    for (field, value) in [
+        ("options", json!({"a\0": {"en": "A"}})),
+        ("currencies", json!({"de\0": "EUR"})),
+        ("moved_categories", json!({"a": "b\0"})),
+    ] {
+        let problem = patch(1, json!({field: value})).await.expect(400).json();
+        assert_eq!(problem["invalid_params"][0]["name"], field);
+    }
     let shop = eventually("the new name", async || {
         Some(server.read("/v1/shop").await).filter(|shop| shop["name"] == "The Shed")
     });
