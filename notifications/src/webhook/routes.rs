@@ -118,8 +118,12 @@ async fn read(sql: impl PgExecutor<'_>, id: Option<Uuid>) -> Result<Vec<Webhook>
     read.bind(id).fetch_all(sql).await.map_err(database_error)
 }
 
+fn parse_id(id: &str) -> Result<Uuid, ProblemResponse> {
+    id.parse().map_err(|_| ProblemType::NotFound.into())
+}
+
 async fn find(sql: impl PgExecutor<'_>, id: &str) -> Result<Webhook, ProblemResponse> {
-    let id = id.parse().map_err(|_| ProblemType::NotFound)?;
+    let id = parse_id(id)?;
     Ok(read(sql, Some(id))
         .await?
         .pop()
@@ -133,9 +137,10 @@ async fn begin(
     headers: &HeaderMap,
 ) -> Result<(Transaction, Webhook)> {
     let seen = expected_version(headers)?;
+    let uuid = parse_id(id)?;
     let mut sql = webhooks.sql.begin().await.map_err(database_error)?;
-    sqlx::query("select from webhook where id::text = $1 for update")
-        .bind(id)
+    sqlx::query("select from webhook where id = $1 for update")
+        .bind(uuid)
         .execute(&mut *sql)
         .await
         .map_err(database_error)?;

@@ -267,4 +267,6 @@ async fn a_webhook_cannot_reach_the_private_network() {
     assert_eq!(paused["version"], 2);
     assert_eq!(paused["events"], json!(["order.payed"]));
     assert_eq!(staff.delete(&path).if_match(1).await.json()["status"], 412);
+    let no_id = staff.delete(&format!("{path}%00"));
+    no_id.if_match(2).await.expect(404);
 }
