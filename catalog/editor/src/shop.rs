@@ -209,10 +209,6 @@ pub(crate) fn parse(document: Value) -> Result<ShopProfile, Problem> {
     if let Some(mut shop) = shop {
         check(&mut shop, &mut mistakes);
         check_pages(&mut shop, &mut mistakes);
-        // PostgreSQL stores no NUL, and keys such as slugs are not cleaned.
-        for (name, value) in json!(shop).as_object().into_iter().flatten() {
-            mistakes.require(!has_nul(value), name, "remove the NUL character".into());
-        }
         if mistakes.0.is_empty() {
             if serde_json::to_vec(&shop).is_ok_and(|json| json.len() <= MAX_BYTES) {
                 return Ok(shop);
@@ -221,17 +217,6 @@ pub(crate) fn parse(document: Value) -> Result<ShopProfile, Problem> {
         }
     }
     Err(Problem::invalid_fields(mistakes.0).detail("some fields have wrong values"))
-}
-
-fn has_nul(value: &Value) -> bool {
-    match value {
-        Value::String(text) => text.contains('\0'),
-        Value::Array(items) => items.iter().any(has_nul),
-        Value::Object(fields) => fields
-            .iter()
-            .any(|(name, value)| name.contains('\0') || has_nul(value)),
-        _ => false,
-    }
 }
 
 fn check_pages(shop: &mut ShopProfile, mistakes: &mut Mistakes) {

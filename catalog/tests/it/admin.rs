@@ -704,3 +704,15 @@ async fn deep_html_is_refused_at_every_entrance() {
     assert!(skipped["reason"].to_string().contains("close its tags"));
     assert_eq!(report["refused"][0]["column"], "Title");
 }
+
+#[tokio::test]
+async fn search_settings_refuse_nul() {
+    let (_, server, _) = start().await;
+    let staff = server.staff(&[Permission::SearchSettings]);
+    for (path, setting) in [
+        ("boosts", json!({"brands": {"Acme\0": 1}})),
+        ("synonyms/en", json!({"rules": ["sofa, couch\0"]})),
+    ] {
+        staff.put(path, setting).if_match(0).await.expect(400);
+    }
+}
