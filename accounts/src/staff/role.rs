@@ -82,6 +82,12 @@ pub(super) fn parsed(names: &[String]) -> BTreeSet<Permission> {
     names.iter().filter_map(|name| name.parse().ok()).collect()
 }
 
+/// Whether a merchant's role can have this name.
+fn is_own_name(name: &str) -> bool {
+    let is_allowed = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
+    (2..=40).contains(&name.len()) && name.bytes().all(is_allowed)
+}
+
 /// `None` for an unknown role.
 pub(super) async fn permissions(
     sql: impl PgExecutor<'_>,
@@ -89,6 +95,9 @@ pub(super) async fn permissions(
 ) -> Result<Option<BTreeSet<Permission>>, sqlx::Error> {
     if let Some(permissions) = built_in(role) {
         return Ok(Some(permissions.iter().copied().collect()));
+    }
+    if !is_own_name(role) {
+        return Ok(None);
     }
     let own = sqlx::query_scalar::<_, Vec<String>>("select permissions from role where name = $1")
         .bind(role);
@@ -184,8 +193,7 @@ pub(crate) async fn create(
     staff: Caller,
     StrictJson(RoleRequest { name, permissions }): StrictJson<RoleRequest>,
 ) -> Answer {
-    let is_name = |byte: u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-';
-    if !(2..=40).contains(&name.len()) || !name.bytes().all(is_name) || built_in(&name).is_some() {
+    if !is_own_name(&name) || built_in(&name).is_some() {
         return Err(invalid_field("name", messages::invalid_role_name()));
     }
     replace(&accounts, &staff, name, None, Some(permissions)).await
@@ -241,6 +249,9 @@ async fn replace(
     seen: Option<i64>,
     after: Option<BTreeSet<Permission>>,
 ) -> Answer {
+    if !is_own_name(&name) {
+        return Err(ProblemType::NotFound.into());
+    }
     let mut sql = accounts
         .sql
         .begin()

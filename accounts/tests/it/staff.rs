@@ -214,6 +214,9 @@ async fn a_role_never_has_more_permissions_than_its_creator() {
     assert_eq!(problem["permission"], "refunds");
     change(&owner).await.expect(200);
     owner.delete("roles/lead").if_match(1).await.expect(412);
+    owner.delete("roles/lead%00").if_match(2).await.expect(404);
+    let unknown = json!({"name": "Max", "email": "max@example.org", "role": "lead\0"});
+    owner.post("staff", unknown).await.expect(400);
     let in_use = owner.delete("roles/lead").if_match(2).await;
     assert_eq!(in_use.status, 409, "Lea has the role");
 
