@@ -123,13 +123,22 @@ pub fn stored_date(text: &str) -> Option<[u32; 2]> {
     let [year, month, day] = parts[..] else {
         return None;
     };
-    let is_date = year.len() == 4 && month.len() == 2 && day.len() == 2;
+    let is_year = year.len() == 4 && year.bytes().all(|byte| byte.is_ascii_digit());
+    let is_date = is_year && month.len() == 2 && day.len() == 2;
     is_date.then_some([day.parse().ok()?, month.parse().ok()?])
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_stored_date_begins_with_a_year() {
+        assert_eq!(stored_date("2026-02-01"), Some([1, 2]));
+        for text in ["LAMP-02-01", "202\0-02-01"] {
+            assert_eq!(stored_date(text), None, "{text:?}");
+        }
+    }
 
     #[test]
     fn a_flag_is_true_false_or_unknown() {
