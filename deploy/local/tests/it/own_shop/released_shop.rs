@@ -11,6 +11,7 @@ mod dealings;
 pub(super) mod initialized;
 mod marketplace;
 mod requests;
+mod version_4;
 
 use std::{
     env, fs,
@@ -35,6 +36,7 @@ use self::{
     initialized::{DATA, Initialized},
     marketplace::Marketplace,
     requests::{buy_by_card, post},
+    version_4::Version4,
 };
 use crate::{
     contract::{assert_kept, compare, releases},
@@ -69,6 +71,8 @@ const STAFF: [(&str, &str); 6] = [
     ("catalog-eu", "/admin/v1/products"),
     ("accounts-eu", "/admin/v1/customers"),
 ];
+
+const VERSION_4_STAFF: &str = "version_4_staff";
 
 /// Members that follow the clock or the process.
 const PASSING: [&str; 6] = [
@@ -110,6 +114,7 @@ struct People {
     marketplace: Option<Marketplace>,
     /// Only in shops that `init` made.
     dealings: Option<Dealings>,
+    version_4: Option<Version4>,
 }
 
 impl People {
@@ -162,6 +167,10 @@ async fn read(running: &Running, people: &People) -> Value {
     }
     if let Some(dealings) = &people.dealings {
         found["dealings"] = dealings.read(running).await;
+    }
+    if let Some(data) = &people.version_4 {
+        found[VERSION_4_STAFF] = data.read_as_staff(running).await;
+        found["version_4_shoppers"] = data.read_as_shoppers(running).await;
     }
     found
 }
@@ -224,12 +233,14 @@ async fn fill(running: &Running, mailbox: &str) -> People {
         customer: profile["id"].as_str().unwrap().parse().unwrap(),
         marketplace: None,
         dealings: None,
+        version_4: None,
     };
     let (guest, _) = people.sessions(running);
     guest.add("CALM-kept", 3).await.expect(200);
     stores_agree(running).await;
     people.marketplace = Some(Marketplace::fill(running).await);
     people.dealings = Some(Dealings::fill(running).await);
+    people.version_4 = Some(Version4::fill(running).await);
     people
 }
 
@@ -419,6 +430,14 @@ async fn restore_backup(release: &Path, stored: &Stored) {
             let now = read_as_staff(&running, service, path).await;
             compare(path, &found[path], Some(&now), &is_same, &mut lost);
         }
+        if let Some(data) = &stored.people.version_4 {
+            let now = data.read_as_staff(&running).await;
+            // A restore repeats the restocks, in case the inventory lacks them.
+            let is_kept = |place: &str, before: &Value, now: Option<&Value>| {
+                place.ends_with(".attempts") || is_same(place, before, now)
+            };
+            compare("", &found[VERSION_4_STAFF], Some(&now), &is_kept, &mut lost);
+        }
         lost
     })
     .await;
@@ -435,6 +454,9 @@ async fn sell_on(running: &Running, people: &People, provider: &str) {
     }
     if let Some(dealings) = &people.dealings {
         dealings.sell_on(running).await;
+    }
+    if let Some(data) = &people.version_4 {
+        data.sell_on(running, provider).await;
     }
     stores_agree(running).await;
     eventually("the sold units to leave the stock", async || {

@@ -2,14 +2,14 @@
 //! were shipped, imported customers, and a quote from before a price rise.
 
 use deploy_api::ProcessKind::{Accounts, Catalog};
-use reqwest::Method;
 use serde_json::{Value, json};
-use test_support::{Shopper, address, until};
+use test_support::until;
 
-use super::requests::{accepted, buy, buy_by_card, euros, get, id, once, post, wait_until_paid};
+use super::requests::{
+    buy, buy_by_card, euros, get, id, import_customers, once, post, publish, quote, redeem,
+    wait_until_paid,
+};
 use crate::{running::Running, shop::Api, stores::receive};
-
-const CUSTOMERS: &str = include_str!("../../../../../../shopify/fixtures/customers.csv");
 
 /// Untracked.
 const POSTER: &str = "POSTER";
@@ -30,26 +30,6 @@ pub(super) struct Dealings {
     /// Session of the shopper who has a quote for a mug.
     quoted: String,
     quote_id: String,
-}
-
-async fn publish(running: &Running, mut product: Value) -> Value {
-    product["state"] = "published".into();
-    once(|| running.staff(Catalog).post("products", &product)).await
-}
-
-async fn quote(shopper: &Shopper) -> Value {
-    let place = json!({"delivery_address": address("Berlin")});
-    accepted(|| shopper.post("/v1/checkout/quote", &place)).await
-}
-
-/// Enters the code, and waits for a quote that leaves `to_pay`.
-async fn redeem(shopper: &Shopper, code: &str, to_pay: i64) {
-    accepted(|| shopper.post("/v1/cart/coupons", json!({"code": code}))).await;
-    until("the gift card's balance", async || {
-        let quote = quote(shopper).await;
-        quote["to_pay"] == euros(to_pay)
-    })
-    .await;
 }
 
 async fn refund_a_poster(running: &Running, order: &str) {
@@ -90,9 +70,7 @@ pub(super) fn settle_posters(found: &mut Value) {
 impl Dealings {
     /// Needs the market that the marketplace has opened.
     pub(super) async fn fill(running: &Running) -> Self {
-        let accounts = running.staff(Accounts);
-        let import = || accounts.request(Method::POST, "customers/import");
-        once(|| import().header("content-type", "text/csv").body(CUSTOMERS)).await;
+        import_customers(running).await;
         let poster = json!({POSTER: {"price": euros(POSTER_PRICE), "supply": "on_order"}});
         publish(running, json!({"title": "Poster", "variants": poster})).await;
         let mug = json!({MUG: {"price": euros(QUOTED_MUG_PRICE)}});

@@ -4,9 +4,12 @@
 use deploy_api::ProcessKind::{Catalog, Orders};
 use reqwest::{Method, Url};
 use serde_json::{Value, json};
-use test_support::{Client, Request, Shopper, address, eventually};
+use test_support::{Request, Shopper, address, eventually};
 
-use super::requests::{accepted, buy, buy_by_card, euros, get, id, once, post, wait_until_paid};
+use super::requests::{
+    accepted, buy, buy_by_card, euros, get, id, once, pay_on_page, payment_page, post,
+    wait_until_paid,
+};
 use crate::{
     running::Running,
     shop::{Api, try_read},
@@ -131,9 +134,7 @@ impl Marketplace {
 
         let payer = api.register().await;
         payer.fill(&[("VASE", 1)]).await;
-        let redirect = check_out_vase(&payer).await.json();
-        let page = Url::parse(redirect["next_action"]["url"].as_str().unwrap()).unwrap();
-        let payment_page = page.path().to_owned();
+        let payment_page = payment_page(check_out_vase(&payer)).await;
         Self {
             buyer: buyer.token.clone(),
             paid_out,
@@ -207,8 +208,7 @@ impl Marketplace {
     }
 
     async fn pay_for_the_vase(&self, running: &Running, api: &Api, provider: &str) {
-        let form = Client::new(provider).encoded_form(&self.payment_page, "choice=pm_card_visa");
-        form.await.expect(303);
+        pay_on_page(provider, &self.payment_page).await;
         let order = accepted(|| check_out_vase(&api.session(&self.payer))).await;
         assert_eq!(order["delivery_address"]["city"], "Hamburg");
         assert_eq!(order["total"], euros(4_000));

@@ -1,11 +1,14 @@
 //! What staff and shoppers do in a stored shop.
 
-use deploy_api::ProcessKind::Orders;
+use deploy_api::ProcessKind::{Accounts, Catalog, Orders};
+use reqwest::{Method, Url};
 use serde_json::{Value, json};
-use test_support::{Request, Shopper, eventually, until};
+use test_support::{Client, Request, Shopper, Staff, address, eventually, until};
 use uuid::Uuid;
 
 use crate::{running::Running, shop::if_success};
+
+const CUSTOMERS: &str = include_str!("../../../../../../shopify/fixtures/customers.csv");
 
 pub(super) fn euros(amount: i64) -> Value {
     json!({"amount": amount, "currency": "EUR"})
@@ -36,6 +39,56 @@ pub(super) async fn get(running: &Running, path: &str) -> Value {
 
 pub(super) async fn post(running: &Running, path: &str, content: Value) -> Value {
     once(|| running.staff(Orders).post(path, &content)).await
+}
+
+/// Changes the current version of an object.
+pub(super) async fn edit(staff: &Staff, method: Method, path: &str, content: Value) {
+    let seen = staff.read(path).await;
+    let change = staff.request(method, path).json(content);
+    change.if_match(&seen["version"]).await.expect(200);
+}
+
+pub(super) async fn import_customers(running: &Running) -> Value {
+    let accounts = running.staff(Accounts);
+    let import = || accounts.request(Method::POST, "customers/import");
+    once(|| import().header("content-type", "text/csv").body(CUSTOMERS)).await
+}
+
+pub(super) async fn publish(running: &Running, mut product: Value) -> Value {
+    product["state"] = "published".into();
+    once(|| running.staff(Catalog).post("products", &product)).await
+}
+
+pub(super) async fn quote(shopper: &Shopper) -> Value {
+    let place = json!({"delivery_address": address("Berlin")});
+    accepted(|| shopper.post("/v1/checkout/quote", &place)).await
+}
+
+/// Enters the code, and waits for a quote that leaves `to_pay`.
+pub(super) async fn redeem(shopper: &Shopper, code: &str, to_pay: i64) {
+    accepted(|| shopper.post("/v1/cart/coupons", json!({"code": code}))).await;
+    until("the gift card's balance", async || {
+        let quote = quote(shopper).await;
+        quote["to_pay"] == euros(to_pay)
+    })
+    .await;
+}
+
+pub(super) fn open_payment_link(shopper: &Shopper, link: &str) -> Request {
+    let secret = link.rsplit('/').next().unwrap();
+    shopper.form("/cart/pay", [("secret", secret)])
+}
+
+/// Returns the path at the provider to which a checkout without a card leads.
+pub(super) async fn payment_page(checkout: Request) -> String {
+    let redirect = checkout.await.expect(402).json();
+    let page = Url::parse(redirect["next_action"]["url"].as_str().unwrap()).unwrap();
+    page.path().to_owned()
+}
+
+pub(super) async fn pay_on_page(provider: &str, page: &str) {
+    let form = Client::new(provider).encoded_form(page, "choice=pm_card_visa");
+    form.await.expect(303);
 }
 
 pub(super) async fn buy(shopper: &Shopper, checkout: Value) -> String {
