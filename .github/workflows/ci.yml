@@ -14,7 +14,7 @@ jobs:
   test:
     runs-on: ubuntu-latest
     # The tests run as root on Debian 12, and install PostgreSQL and Redis by themselves.
-    container: rust:1.95-bookworm
+    container: rust:1.100-bookworm
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v7

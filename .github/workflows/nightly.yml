@@ -24,7 +24,7 @@ jobs:
         # This one also shows that Debian 13 can build and run the shop.
         include: [{job: everything, debian: trixie}]
     container:
-      image: rust:1.95-${{ matrix.debian }}
+      image: rust:1.100-${{ matrix.debian }}
       # Tests mount folders for empty installations of Debian. The cluster's nodes need control groups, a module of the kernel, and a disk that
       # is no overlay.
       options: --privileged --cgroupns=host
@@ -42,9 +42,8 @@ jobs:
         run: apt-get install -y --no-install-recommends chromium
       - uses: mamba-org/setup-micromamba@v2
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
-      # oidc-provider needs URL.parse, which Debian 12's Node.js 18 lacks.
       - uses: actions/setup-node@v6
-        with: {node-version: 22}
+        with: {node-version: 26}
       - run: .ci/nightly ${{ matrix.job }}
       - if: failure() || matrix.job == 'coverage'
         uses: actions/upload-artifact@v7

@@ -55,7 +55,7 @@ impl Language {
         let known = preferences.split(',').filter_map(|preference| {
             let (tag, weight) = preference.split_once(';').unwrap_or((preference, "q=1"));
             let weight: f32 = weight.trim().strip_prefix("q=")?.parse().ok()?;
-            Some((Self::parse(tag)?, weight)).filter(|_| weight > 0.0)
+            (weight > 0.0).then_some((Self::parse(tag)?, weight))
         });
         let best = known.reduce(|best, other| if other.1 > best.1 { other } else { best });
         best.map(|(language, _)| language)

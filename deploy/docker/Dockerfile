@@ -4,7 +4,7 @@
 #
 # `--build-context programs=FOLDER` packages programs that are built already.
 # The build stays on Debian 12, because its programs must also run there, as in the image of Patroni.
-ARG RUST_IMAGE=rust:1.95-slim-bookworm
+ARG RUST_IMAGE=rust:1.100-slim-bookworm
 ARG BASE_IMAGE=debian:13-slim
 
 FROM ${RUST_IMAGE} AS build

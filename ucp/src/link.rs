@@ -31,7 +31,7 @@ fn line(item: &str) -> Option<(Sku, u32)> {
         }
         None => Sku::parse(name),
     };
-    Some((sku.ok()?, quantity)).filter(|_| quantity > 0)
+    (quantity > 0).then_some((sku.ok()?, quantity))
 }
 
 /// Each SKU once, with all its units.

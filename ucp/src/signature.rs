@@ -54,7 +54,7 @@ fn invalid(why: &str) -> Failure {
 fn field(headers: &HeaderMap, name: &str) -> Option<String> {
     let lines = headers.get_all(name).iter();
     let lines: Option<Vec<&str>> = lines.map(|line| Some(line.to_str().ok()?.trim())).collect();
-    Some(lines?.join(", ")).filter(|_| headers.contains_key(name))
+    headers.contains_key(name).then_some(lines?.join(", "))
 }
 
 fn dictionary(headers: &HeaderMap, name: &str) -> Option<Dictionary> {

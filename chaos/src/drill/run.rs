@@ -203,7 +203,7 @@ async fn follow_primary(
 ) -> Infallible {
     // A site file has no addresses at which to ask.
     if runner.injector.site().is_ok() {
-        return pending().await;
+        pending::<()>().await;
     }
     loop {
         if let Ok(topology) = runner.injector.topology().await {

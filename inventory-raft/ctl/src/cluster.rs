@@ -68,7 +68,7 @@ impl Cluster {
             .await?;
         let change = |change: fn(usize) -> Option<usize>| {
             self.quick_answers
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, change)
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, change)
         };
         if began.elapsed() < PROBE_TIMEOUT {
             let before = change(|count| (count < READS * ANSWERS_PER_READ).then_some(count + 1));

@@ -69,7 +69,7 @@ impl Inventory {
                 _ if cart.closed.is_some() => {}
                 Some(state) => {
                     cart.holds.push(id);
-                    cart.held = Some(id).filter(|_| state == ReservationState::Reserved);
+                    cart.held = (state == ReservationState::Reserved).then_some(id);
                     cart.next = None;
                 }
                 None => match self.outcomes.get(&id.uuid()) {

@@ -26,7 +26,7 @@ pub use http::{Client, Reply, Request, field, send};
 pub use inventory::single_node;
 pub use jobs::settle;
 pub use pebble::Pebble;
-pub use programs::{other_programs, service_command};
+pub use programs::{built_program, other_programs, service_command};
 pub use proxy::Proxy;
 pub use seed::{run_seeds, seed, seeds};
 pub use service::{ServiceProcess, TestRedis, TestServer, free_address};

@@ -1,4 +1,4 @@
-//! Lets tests start optimized services.
+//! Finds the binaries that tests start.
 
 use std::{
     env,
@@ -6,6 +6,18 @@ use std::{
     path::{Path, PathBuf},
     process::Command,
 };
+
+/// The binary `name` of another package. `own` is `env!("CARGO_BIN_EXE_…")` of the test's package:
+/// Cargo puts all binaries into one folder, but promises no place for those of tests.
+pub fn built_program(own: &str, name: &str) -> PathBuf {
+    let path = Path::new(own).with_file_name(name);
+    assert!(
+        path.exists(),
+        "{} is not built; run `cargo build --bins`",
+        path.display()
+    );
+    path
+}
 
 /// `TEST_PROGRAMS`: a folder with the binary `storefront`, which contains all services.
 pub fn other_programs() -> Option<PathBuf> {

@@ -14,18 +14,8 @@ use tempfile::TempDir;
 
 use local_servers::{Packaged, ensure_packages};
 
-const NPM: [Packaged; 2] = [
-    Packaged {
-        program: "/usr/bin/node",
-        name: "Node.js",
-        package: "nodejs",
-    },
-    Packaged {
-        program: "/usr/bin/npm",
-        name: "npm",
-        package: "npm",
-    },
-];
+/// Debian's packages are older, so the tests cannot install it themselves.
+const NODE_MAJOR: u32 = 26;
 
 const PIP: Packaged = Packaged {
     program: "/usr/bin/pip3",
@@ -67,7 +57,11 @@ pub fn open_folder() -> TempDir {
 
 /// Returns a folder with `node_modules`.
 pub fn from_npm(package: &str) -> TempDir {
-    ensure(Command::new("npm").arg("--version"), &NPM);
+    let check = format!("process.exit(parseInt(process.versions.node) >= {NODE_MAJOR} ? 0 : 1)");
+    assert!(
+        works(Command::new("node").args(["--eval", &check])),
+        "this test needs Node.js {NODE_MAJOR} or later for {package}; see docs/develop/tests.md"
+    );
     let folder = open_folder();
     let mut npm = Command::new("npm");
     npm.args(["install", "--no-audit", "--no-fund", "--ignore-scripts"]);

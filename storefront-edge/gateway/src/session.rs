@@ -195,7 +195,7 @@ impl Sessions {
                 .filter(|_| is_valid)
                 .map(|claims| self.key.sign(&claims))
         };
-        (new.clone().or(Some(sent).filter(|_| is_valid)), new)
+        (new.clone().or(is_valid.then_some(sent)), new)
     }
 }
 

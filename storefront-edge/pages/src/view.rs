@@ -323,12 +323,11 @@ impl PageRequest {
         }
         if let Some(name) = path.strip_prefix(OWN_PAGES) {
             let view = View::Own(name.to_owned());
-            return Some(Self {
+            return is_name(name).then_some(Self {
                 key,
                 view,
                 source: catalog_api::paths::SHOP.to_owned(),
-            })
-            .filter(|_| is_name(name));
+            });
         }
         let Some(name) = path.strip_prefix(PRODUCT_PAGES) else {
             return is_product_json(path).then(|| Self {
@@ -354,12 +353,11 @@ impl PageRequest {
         }
         let wanted = wanted(&key);
         let source = in_language(format!("{PRODUCT_API}{name}"), language);
-        Some(Self {
+        is_name(name).then_some(Self {
             key,
             view: View::Product(wanted),
             source,
         })
-        .filter(|_| is_name(name))
     }
 
     fn list(

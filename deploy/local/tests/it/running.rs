@@ -6,7 +6,7 @@
 
 use std::{
     env, fs,
-    path::{Path, PathBuf},
+    path::PathBuf,
     process::{Command, Output, Stdio},
 };
 
@@ -14,7 +14,9 @@ use deploy::{Programs, Spec, Supervisor, TopologyDir};
 use deploy_api::{Control, ProcessKind, Topology};
 use serde_json::Value;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
-use test_support::{Client, Staff, Warnings, eventually, other_programs, saw, settle, until};
+use test_support::{
+    Client, Staff, Warnings, built_program, eventually, other_programs, saw, settle, until,
+};
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
     task::spawn_blocking,
@@ -372,9 +374,9 @@ impl Running {
     }
 }
 
-/// A program of the workspace. Cargo puts all programs beside `deploy`.
+/// A program of the workspace.
 pub(crate) fn program(name: &str) -> Command {
-    let mut command = Command::new(Path::new(env!("CARGO_BIN_EXE_deploy")).with_file_name(name));
+    let mut command = Command::new(built_program(env!("CARGO_BIN_EXE_deploy"), name));
     command.stdin(Stdio::null());
     command
 }

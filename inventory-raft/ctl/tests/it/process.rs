@@ -10,7 +10,7 @@ use dev_ca::DevCa;
 use local_servers::free_listener;
 use serde_json::Value;
 use tempfile::TempDir;
-use test_support::{eventually_blocking, saw};
+use test_support::{built_program, eventually_blocking, saw};
 
 pub(crate) struct Node {
     pub(crate) id: u64,
@@ -27,18 +27,6 @@ pub(crate) struct Cluster {
     /// Without a CA, the cluster uses plaintext.
     pub(crate) ca: Option<DevCa>,
     pub(crate) folder: TempDir,
-}
-
-/// The path of a program of this workspace.
-fn program(name: &str) -> PathBuf {
-    let tests = std::env::current_exe().unwrap();
-    let path = tests.parent().unwrap().parent().unwrap().join(name);
-    assert!(
-        path.exists(),
-        "{} is not built; run `cargo build --workspace --bins`",
-        path.display()
-    );
-    path
 }
 
 impl Cluster {
@@ -114,7 +102,8 @@ impl Cluster {
             .open(self.folder.path().join(format!("{id}.log")))
             .unwrap();
         let node = self.nodes.iter_mut().find(|node| node.id == id).unwrap();
-        let mut command = Command::new(program("inventory-raft"));
+        let program = built_program(env!("CARGO_BIN_EXE_inventoryctl"), "inventory-raft");
+        let mut command = Command::new(program);
         command.args([
             "--node-id",
             &id.to_string(),

@@ -281,7 +281,7 @@ mod tests {
         async fn store(&self, outcomes: &[()]) -> Result<(), Self::Error> {
             self.statements.fetch_add(1, Relaxed);
             let one_less = |left: usize| left.checked_sub(1);
-            match self.failing_stores.fetch_update(Relaxed, Relaxed, one_less) {
+            match self.failing_stores.try_update(Relaxed, Relaxed, one_less) {
                 Ok(_) => return Err("a failover"),
                 Err(_) => self.stored.fetch_add(outcomes.len(), Relaxed),
             };

@@ -7,11 +7,9 @@ const METRIC: &str =
     "(accounts|background|catalog|edge|http|inventory|notifications|orders|tls)_[a-z0-9_]+";
 
 /// Folders and guides with queries or tables of metrics.
-const GUIDES: [&str; 6] = [
+const GUIDES: [&str; 5] = [
     // Its examples name parameters of an experiment, which look like metrics.
     "--exclude=drills.md",
-    // So do the names of crates.
-    "--exclude=rust-upgrades.md",
     "deploy/observability",
     "docs/runbooks",
     "docs/operate",

@@ -158,7 +158,7 @@ impl StreamSlot {
         let keep = |known: u64| (known != REVOKED).then_some(ms);
         self.state
             .sent_ms
-            .fetch_update(Ordering::Relaxed, Ordering::Relaxed, keep)
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, keep)
             .is_ok()
     }
 

@@ -119,13 +119,13 @@ impl<K: Clone + Eq + Hash> Buckets<K> {
         let usable = whole.saturating_sub(token.saturating_mul(reserve.into()));
         // The time until the bucket would be full again after this request.
         let missing = |full_at: u64| full_at.max(now) + token - now;
-        let taken =
-            self.full_at(key)
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |full_at| {
-                    Some(missing(full_at))
-                        .filter(|missing| *missing <= usable)
-                        .map(|missing| now + missing)
-                });
+        let taken = self
+            .full_at(key)
+            .try_update(Ordering::Relaxed, Ordering::Relaxed, |full_at| {
+                Some(missing(full_at))
+                    .filter(|missing| *missing <= usable)
+                    .map(|missing| now + missing)
+            });
         match taken {
             Ok(before) => Verdict::Allowed {
                 remaining: u32::try_from((whole - missing(before)) / token).unwrap_or(u32::MAX),
@@ -141,7 +141,7 @@ impl<K: Clone + Eq + Hash> Buckets<K> {
         if let Some(full_at) = self.full_at.get(key) {
             // A time in the past means that the bucket is full, so it may become any earlier one.
             full_at
-                .fetch_update(Ordering::Relaxed, Ordering::Relaxed, |full_at| {
+                .try_update(Ordering::Relaxed, Ordering::Relaxed, |full_at| {
                     Some(full_at.saturating_sub(nanos(size.every)))
                 })
                 .ok();

@@ -97,7 +97,7 @@ impl Load {
 
     fn permits(&self, class: Class) -> Option<&Permits> {
         match self {
-            Self::Fixed(permits) => Some(permits).filter(|_| class != Class::Checkout),
+            Self::Fixed(permits) => (class != Class::Checkout).then_some(permits),
             Self::Adaptive { permits, .. } => Some(permits),
             Self::Unlimited => None,
         }
