@@ -17,6 +17,9 @@ pub(crate) const SYNC_FAILS: &str = "sync-fails";
 /// a disk whose cache ignores flushes.
 pub(crate) const SYNC_LIES: &str = "sync-lies";
 
+/// While a file with this name is in the state directory, syncs do not return.
+pub(crate) const SYNC_HANGS: &str = "sync-hangs";
+
 /// The directory whose files are journaled.
 pub(crate) const WATCHED_VARIABLE: &str = "DISK_FAULTS_WATCHED";
 

@@ -1,5 +1,5 @@
-//! Simulates disk faults for an unmodified program: a power failure, a full disk, and failing
-//! syncs.
+//! Simulates disk faults for an unmodified program: a power failure, a full disk, and syncs that
+//! fail or hang.
 //!
 //! A preload library (`LD_PRELOAD`) journals what each write replaces. After a `kill -9`,
 //! [`DiskFaults::undo_unsynced`] undoes every change that was not synced, which is the worst case
@@ -23,7 +23,9 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use journal::{FULL, JOURNAL, Operation, STATE_VARIABLE, SYNC_FAILS, SYNC_LIES, WATCHED_VARIABLE};
+use journal::{
+    FULL, JOURNAL, Operation, STATE_VARIABLE, SYNC_FAILS, SYNC_HANGS, SYNC_LIES, WATCHED_VARIABLE,
+};
 
 /// The simulated disk of one process.
 #[derive(Clone, Debug)]
@@ -82,6 +84,11 @@ impl DiskFaults {
     /// While `fails` is true, syncs fail with `EIO`.
     pub fn set_sync_fails(&self, fails: bool) -> io::Result<()> {
         self.switch(SYNC_FAILS, fails)
+    }
+
+    /// While `hangs` is true, syncs do not return.
+    pub fn set_sync_hangs(&self, hangs: bool) -> io::Result<()> {
+        self.switch(SYNC_HANGS, hangs)
     }
 
     /// While `lies` is true, syncs return success and do nothing.

@@ -105,6 +105,7 @@ fn synced(fd: c_int, sync: impl FnOnce() -> c_int) -> c_int {
     let Some(watch) = watch().filter(|watch| watch.is_watched(fd)) else {
         return sync();
     };
+    watch.wait_while_sync_hangs();
     if watch.sync_fails() {
         watch.journal_failed_sync(fd);
         real::set_errno(EIO);

@@ -18,8 +18,8 @@ use std::{
 
 use crate::{
     journal::{
-        FULL, JOURNAL, NO_JOURNAL_VARIABLE, Operation, STATE_VARIABLE, SYNC_FAILS, SYNC_LIES,
-        WATCHED_VARIABLE,
+        FULL, JOURNAL, NO_JOURNAL_VARIABLE, Operation, STATE_VARIABLE, SYNC_FAILS, SYNC_HANGS,
+        SYNC_LIES, WATCHED_VARIABLE,
     },
     real::real,
 };
@@ -103,6 +103,12 @@ impl Watch {
 
     pub(crate) fn sync_fails(&self) -> bool {
         self.state.join(SYNC_FAILS).exists()
+    }
+
+    pub(crate) fn wait_while_sync_hangs(&self) {
+        while self.state.join(SYNC_HANGS).exists() {
+            std::thread::sleep(std::time::Duration::from_millis(20));
+        }
     }
 
     pub(crate) fn sync_lies(&self) -> bool {
