@@ -30,6 +30,8 @@ tests:
       - {series: 'inventory_memory_bytes{region="eu"}', values: 740x300}
       - {series: 'inventory_memory_max_bytes{region="eu"}', values: 1000x300}
       - {series: 'inventory_alarm{region="eu", alarm="clock_skew"}', values: 0x300}
+      - {series: 'inventory_alarm{region="eu", alarm="ledger_clock_ahead"}', values: 0x300}
+      - {series: 'inventory_node_unhealthy{region="eu", node="2"}', values: 0x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="2"}', values: -20x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="removed"}', values: -2000x300}
       - {series: 'tls_certificate_not_after_seconds{region="eu", service="orders"}', values: 864000x300}
@@ -126,6 +128,8 @@ tests:
       - {series: 'inventory_memory_bytes{region="eu"}', values: 760x300}
       - {series: 'inventory_memory_max_bytes{region="eu"}', values: 1000x300}
       - {series: 'inventory_alarm{region="eu", alarm="clock_skew"}', values: 1x300}
+      - {series: 'inventory_alarm{region="eu", alarm="ledger_clock_ahead"}', values: 1x300}
+      - {series: 'inventory_node_unhealthy{region="eu", node="2"}', values: 1x300}
       - {series: 'inventory_peer_clock_ahead_ms{region="eu", peer="2"}', values: -2000x300}
       - {series: 'tls_certificate_not_after_seconds{region="eu", service="orders"}', values: 86400x300}
       - {series: 'tls_ca_not_after_seconds{region="eu", service="orders"}', values: 864000x300}
@@ -163,9 +167,11 @@ tests:
           - {labels: '{alertname="InventoryLeaderChangesOften"}', value: 1}
           - {labels: '{alertname="InventoryMemoryFillsUp"}', value: 1}
           - {labels: '{alertname="InventoryNodeLags"}', value: 1}
+          - {labels: '{alertname="InventoryNodeUnhealthy"}', value: 1}
           - {labels: '{alertname="InventoryNotReconciled"}', value: 1}
           - {labels: '{alertname="JobFailing"}', value: 1}
           - {labels: '{alertname="JobStalled"}', value: 1}
+          - {labels: '{alertname="LedgerClockAhead"}', value: 1}
           - {labels: '{alertname="MessagesDelayed"}', value: 1}
           - {labels: '{alertname="OrderNeedsAttention"}', value: 1}
           - {labels: '{alertname="OrdersWaitForPostgres"}', value: 1}

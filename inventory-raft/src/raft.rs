@@ -5,10 +5,12 @@ mod append_stream;
 mod change_feed;
 mod checkpointer;
 mod compaction;
+mod condition;
 #[cfg(test)]
 mod conformance;
 mod consistency_check;
 mod election_timeout;
+mod health;
 mod heartbeat_stream;
 mod leader_failure_detector;
 mod members;
@@ -17,7 +19,9 @@ mod network;
 mod node;
 mod peer_auth;
 mod peer_reports;
+mod pings;
 mod preferred_leader;
+mod quorum_contact;
 mod region_reports;
 mod snapshot_transfer;
 mod state_machine;
@@ -25,6 +29,7 @@ mod view;
 mod wire;
 
 pub(crate) use compaction::Compaction;
+pub(crate) use condition::OwnCondition;
 pub(crate) use members::{Change, MemberError};
 pub(crate) use membership_repair::MembershipRepair;
 pub(crate) use node::{RaftConfig, RaftNode, ReadError, SubmitError};
@@ -33,12 +38,12 @@ pub(crate) use state_machine::SharedState;
 pub(crate) use view::View;
 #[cfg(feature = "simulation")]
 pub(crate) use {
-    append_stream::{Answer, TimedRequest, Unanswered, answers, begun, request_body, serve},
+    append_stream::{TimedRequest, Unanswered, answers, begun, request_body, serve},
     network::{PeerServer, unreachable_peer},
     node::Contacts,
     peer_auth::Sender,
     peer_reports::Report,
     snapshot_transfer::SnapshotTransfer,
     state_machine::SnapshotOf,
-    wire::Candidacy,
+    wire::{Answer, Candidacy},
 };

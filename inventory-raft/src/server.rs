@@ -3,6 +3,7 @@
 
 mod batcher;
 mod config;
+mod disk_probe;
 mod http;
 mod monitor;
 mod read_index;
@@ -105,6 +106,7 @@ pub async fn run(
         reason = node.failed() => Err(anyhow::anyhow!("Raft stopped: {reason}")),
         reason = known_peers.rejected() => Err(anyhow::anyhow!(reason)),
         () = monitor.run() => Ok(()),
+        () = disk_probe::run(&config.data_dir, node.condition()) => Ok(()),
         () = duties.run(node.clone(), batcher, readiness.clone()) => Ok(()),
     };
     peers.abort();

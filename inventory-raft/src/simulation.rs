@@ -163,7 +163,7 @@ impl Node {
             };
         shared.observer.get_or_init(|| Box::new(observer));
         let log = log::JournalLog::open(journal).await.map_err(text)?;
-        let contacts = Contacts::default();
+        let contacts = Contacts::new(config.election_timeout);
         let links = network::Links {
             network,
             contacts: contacts.clone(),

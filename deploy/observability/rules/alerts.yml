@@ -87,6 +87,13 @@ groups:
         annotations:
           summary: "The inventory changed its leader {{ $value | humanize }} times in 15 minutes"
           runbook_url: docs/runbooks/leader-loss.md
+      - alert: InventoryNodeUnhealthy
+        expr: max by (node) (inventory_node_unhealthy) == 1
+        for: 2m
+        labels: {severity: ticket}
+        annotations:
+          summary: "Inventory node {{ $labels.node }} makes no progress, or has a bad disk, clock or link"
+          runbook_url: docs/runbooks/unhealthy-node.md
       - alert: InventoryNodeLags
         # A Prometheus that sees only one node compares it with what the leader told it.
         expr: >-
@@ -130,6 +137,13 @@ groups:
         labels: {severity: ticket}
         annotations:
           summary: "The clocks of inventory node {{ $labels.peer }} and of the node in {{ $labels.region }} differ by {{ $value }} ms"
+          runbook_url: docs/runbooks/clock-skew.md
+      - alert: LedgerClockAhead
+        expr: max(inventory_alarm{alarm="ledger_clock_ahead"}) == 1
+        for: 1m
+        labels: {severity: ticket}
+        annotations:
+          summary: "The clock of the inventory's ledger is ahead, so holds end late"
           runbook_url: docs/runbooks/clock-skew.md
 
   - name: orders

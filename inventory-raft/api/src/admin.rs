@@ -3,6 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
+use storefront_tls::failover::ShopProblem;
 use utoipa::ToSchema;
 
 use crate::{Leader, NodeState};
@@ -30,7 +31,7 @@ pub struct NodeStatus {
     pub alarms: Vec<Alarm>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AlarmKind {
     /// The disk is nearly full. The node refuses new reservations, but still confirms and releases
@@ -44,6 +45,23 @@ pub enum AlarmKind {
     ClockSkew,
     /// The cluster was restored from a snapshot, and sells nothing until it is reconciled.
     Restored,
+    /// A voter makes no progress, its disk hangs, or most voters cannot connect to it. Other nodes raise
+    /// this alarm for it, too.
+    Unhealthy,
+    /// A voter still counts for a quorum, but has a wrong clock, is nearly full, or cannot connect to
+    /// a quorum itself. Other nodes raise this alarm for it, too.
+    UnfitToLead,
+    /// Most clocks were ahead. The ledger's clock never goes back, so it waits for them.
+    LedgerClockAhead,
+}
+
+impl AlarmKind {
+    /// The alarms whose detail names a voter, and says what is wrong with it.
+    pub const OF_VOTERS: [Self; 2] = [Self::Unhealthy, Self::UnfitToLead];
+
+    pub fn is_about_voter(self) -> bool {
+        Self::OF_VOTERS.contains(&self)
+    }
 }
 
 impl fmt::Display for AlarmKind {
@@ -55,8 +73,16 @@ impl fmt::Display for AlarmKind {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Alarm {
     pub alarm: AlarmKind,
+    /// The node that the alarm is about.
     pub node_id: u64,
     pub detail: String,
+}
+
+/// The shop's problem if a node is down, or has an alarm of voters. `detail` names the node.
+pub fn node_problem(node_id: u64, detail: &str) -> ShopProblem {
+    let code = format!("inventory_node:{node_id}");
+    let effect = "the inventory has less redundancy";
+    ShopProblem::new(&code, effect, detail, "unhealthy-node")
 }
 
 /// `GET /admin/v1/alarms`.

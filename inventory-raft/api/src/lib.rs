@@ -16,7 +16,7 @@ use http::HeaderName;
 
 pub use admin::{
     Accepted, AddLearnerRequest, Alarm, AlarmKind, Alarms, ComputeHashesResponse, MemberRequest,
-    NodeStatus, StateHash, TransferLeaderRequest,
+    NodeStatus, StateHash, TransferLeaderRequest, node_problem,
 };
 pub use checkout::{
     CLOSED_SKU, CartReservation, Checkout, CheckoutBatch, CheckoutDecision, CheckoutIntent,

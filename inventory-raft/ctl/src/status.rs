@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use inventory_api::{
     Alarm, Alarms, ComputeHashesResponse, Member, MemberRole, NodeState, NodeStatus, StateHash,
-    paths::admin as paths,
+    node_problem, paths::admin as paths,
 };
 use serde::Serialize;
 
@@ -32,17 +32,30 @@ pub(crate) async fn status(cluster: &Cluster, output: Output) -> anyhow::Result<
         "id", "region", "address", "role", "state", "term", "applied", "last log", "snapshot",
         "data", "free", "alarms",
     ];
-    print(output, &seen, header, seen.iter().map(row))?;
+    let statuses = seen.iter().flat_map(|one| &one.status);
+    let alarms = distinct(statuses.flat_map(|status| status.alarms.clone()));
+    print(
+        output,
+        &seen,
+        header,
+        seen.iter().map(|one| row(one, &alarms)),
+    )?;
+    for alarm in alarms.iter().filter(|of| of.alarm.is_about_voter()) {
+        eprintln!("{}", node_problem(alarm.node_id, &alarm.detail));
+    }
     if view.leader.is_none() {
         eprintln!("{}", cluster.admin.no_leader(&view).await);
     }
-    let well = view.leader.is_some()
-        && seen.iter().all(|one| {
-            one.status
-                .as_ref()
-                .is_some_and(|status| status.alarms.is_empty())
-        });
+    let well =
+        view.leader.is_some() && alarms.is_empty() && seen.iter().all(|one| one.status.is_some());
     Ok(if well { 0 } else { HAS_PROBLEM })
+}
+
+/// Several nodes raise the same alarm about an unhealthy one.
+fn distinct(alarms: impl IntoIterator<Item = Alarm>) -> Vec<Alarm> {
+    let mut known = BTreeSet::new();
+    let is_new = |alarm: &Alarm| known.insert((alarm.node_id, alarm.alarm));
+    alarms.into_iter().filter(is_new).collect()
 }
 
 /// A leader that lost its quorum goes on, and cannot change anything.
@@ -54,8 +67,9 @@ fn state(status: &NodeStatus) -> String {
     }
 }
 
-fn row(seen: &Seen) -> [String; 12] {
+fn row(seen: &Seen, alarms: &[Alarm]) -> [String; 12] {
     let member = &seen.member;
+    let alarms = alarms.iter().filter(|alarm| alarm.node_id == member.id);
     let of =
         |text: fn(&NodeStatus) -> String| seen.status.as_ref().map_or_else(|| "-".to_owned(), text);
     [
@@ -77,14 +91,7 @@ fn row(seen: &Seen) -> [String; 12] {
         of(|status| status.snapshot_index.to_string()),
         of(|status| bytes(status.data_bytes)),
         of(|status| bytes(status.free_bytes)),
-        of(|status| {
-            status
-                .alarms
-                .iter()
-                .map(|alarm| name(&alarm.alarm))
-                .collect::<Vec<_>>()
-                .join(", ")
-        }),
+        Vec::from_iter(alarms.map(|alarm| name(&alarm.alarm))).join(", "),
     ]
 }
 
@@ -104,6 +111,7 @@ pub(crate) async fn alarms(cluster: &Cluster, output: Output) -> anyhow::Result<
             }
         }
     }
+    let found = distinct(found);
     let row = |alarm: &Alarm| {
         [
             alarm.node_id.to_string(),

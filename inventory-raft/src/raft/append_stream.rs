@@ -6,10 +6,10 @@
 //! postcard.
 
 use std::{
-    collections::{BTreeMap, BTreeSet, VecDeque},
+    collections::VecDeque,
     io,
     sync::{
-        Arc, Mutex, MutexGuard, OnceLock, PoisonError,
+        Arc, Mutex, MutexGuard, PoisonError,
         atomic::{AtomicBool, Ordering},
     },
     time::Duration,
@@ -22,11 +22,8 @@ use futures_util::{
     stream::{self, BoxStream},
 };
 use openraft::{
-    RaftMetrics, ServerState,
-    async_runtime::WatchReceiver,
     error::{RPCError, Unreachable},
     raft::{AppendEntriesRequest, AppendError, AppendResult, ConflictHint},
-    type_config::alias::WatchReceiverOf,
 };
 use serde::Serialize;
 use tokio::{
@@ -40,13 +37,15 @@ use tokio_util::{
 
 use super::{
     peer_auth::Sender,
+    quorum_contact::QuorumContact,
     state_machine::{Raft, SharedState},
+    wire::Answer,
 };
 use crate::storage::{Coded, LogId, TypeConfig, limits::MAX_MESSAGE_BYTES};
 
 /// Requests without a result. A follower that is up to date has about four entries and some
 /// heartbeats. The rest is for one that catches up.
-const MAX_UNANSWERED: usize = 32;
+pub(super) const MAX_UNANSWERED: usize = 32;
 
 /// Timeout for a result, as a multiple of the RPC timeout. A request may wait behind others or for
 /// a busy disk, and a retry would only add load.
@@ -57,7 +56,6 @@ const ANSWER_TTLS: u32 = 10;
 /// nodes. Clients do not wait for followers to learn the index.
 const COMMIT_DELAY: Duration = Duration::from_millis(1);
 
-pub(crate) type Answer = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 pub(super) type Request = AppendEntriesRequest<TypeConfig>;
 /// A request, and when openraft made it.
 pub(crate) type TimedRequest = (Request, Instant);
@@ -131,63 +129,6 @@ fn decode_request(message: &[u8]) -> postcard::Result<(Request, Option<u64>)> {
     ))
 }
 
-/// The last contact of this leader with a quorum. Without a quorum, other nodes may sell stock
-/// under a new leader.
-///
-/// openraft's own `last_quorum_acked` can be too late: it takes the response to a snapshot for a
-/// contact during its last attempt, but [`super::snapshot_transfer`] may have got it before.
-#[derive(Clone, Default)]
-pub(crate) struct QuorumContact {
-    metrics: Arc<OnceLock<WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>>>,
-    /// When openraft made the newest request that each peer accepted.
-    accepted: Arc<Mutex<BTreeMap<u64, Instant>>>,
-}
-
-impl QuorumContact {
-    pub(super) fn follow(&self, raft: &Raft) {
-        self.metrics.get_or_init(|| raft.metrics());
-    }
-
-    /// A time at which a quorum certainly followed this node. `None` if this node does not lead, or
-    /// has not reached a quorum yet.
-    ///
-    /// Also `None` until a new leader has applied its first entry. Before, it may lack changes that
-    /// an earlier leader committed.
-    pub(super) fn latest(&self) -> Option<Instant> {
-        let metrics = self.metrics.get()?.borrow_watched();
-        let applied_by = metrics
-            .last_applied
-            .map(|last| (last.leader_id.term, last.leader_id.node_id));
-        if metrics.state != ServerState::Leader
-            || applied_by != Some((metrics.current_term, metrics.id))
-        {
-            return None;
-        }
-        let accepted = self.accepted.lock().unwrap_or_else(PoisonError::into_inner);
-        let of_majority = |voters: &BTreeSet<u64>| {
-            let time = |id: &u64| {
-                if *id == metrics.id {
-                    Some(Instant::now())
-                } else {
-                    accepted.get(id).copied()
-                }
-            };
-            let mut times: Vec<_> = voters.iter().map(time).collect();
-            times.sort_unstable();
-            times.into_iter().nth_back(voters.len() / 2).flatten()
-        };
-        // During a change of the members, the leader needs a majority of the old voters and of the
-        // new ones.
-        metrics
-            .membership_config
-            .get_joint_config()
-            .iter()
-            .map(of_majority)
-            .min()
-            .flatten()
-    }
-}
-
 /// Requests to a peer that have no result yet.
 #[derive(Clone)]
 pub(crate) struct Unanswered {
@@ -224,16 +165,7 @@ impl Unanswered {
     fn answered(&self, is_accepted: bool) {
         let oldest = self.sent().pop_front();
         if let Some((made, _)) = oldest.filter(|_| is_accepted) {
-            let mut accepted = self
-                .contact
-                .accepted
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner);
-            // Heartbeats have their own stream, and can overtake entries.
-            accepted
-                .entry(self.peer)
-                .and_modify(|latest| *latest = made.max(*latest))
-                .or_insert(made);
+            self.contact.record(self.peer, made);
         }
         self.room.add_permits(1);
     }
@@ -308,10 +240,11 @@ pub(crate) fn answers<'a, E>(
 where
     E: std::error::Error + Send + Sync + 'static,
 {
+    let limit = (ttl * ANSWER_TTLS).max(unanswered.contact.longest_round_trip());
     let results = Box::pin(messages(body, decode_result));
     stream::unfold(Some((results, unanswered)), move |state| async move {
         let (mut results, unanswered) = state?;
-        match next_in_time(&mut results, &unanswered, ttl * ANSWER_TTLS).await? {
+        match next_in_time(&mut results, &unanswered, limit).await? {
             Ok(result) => {
                 let is_accepted = result.is_ok();
                 unanswered.answered(is_accepted);
@@ -410,12 +343,12 @@ where
 mod tests {
     use std::pin::pin;
 
-    use openraft::{EntryPayload, type_config::TypeConfigExt};
+    use openraft::EntryPayload;
 
     use super::*;
     use crate::{
         raft::RaftNode,
-        storage::{LogEntry, Membership, Vote},
+        storage::{LogEntry, Vote},
     };
 
     fn request(entries: u64) -> Request {
@@ -465,40 +398,11 @@ mod tests {
         assert_eq!(answered.collect::<Vec<_>>().await, [true, true]);
     }
 
-    /// Node 1 leads term 2 with three voters. It has applied an entry of `term`.
-    fn contact_after(term: u64) -> QuorumContact {
-        let contact = QuorumContact::default();
-        let mut metrics = RaftMetrics::<TypeConfig>::new_initial(1);
-        let members = openraft::Membership::new_with_defaults(vec![BTreeSet::from([1, 2, 3])], []);
-        (metrics.state, metrics.membership_config) = (
-            ServerState::Leader,
-            Arc::new(Membership::new(None, members)),
-        );
-        let last = LogId {
-            leader_id: Vote::new(term, 1).leader_id,
-            index: 7,
-        };
-        (metrics.current_term, metrics.last_applied) = (2, Some(last));
-        contact
-            .metrics
-            .get_or_init(|| TypeConfig::watch_channel(metrics).1);
-        contact
-    }
-
-    #[test]
-    fn a_new_leader_that_lacks_committed_entries_has_no_current_stock() {
-        for (term, is_current) in [(1, false), (2, true)] {
-            let contact = contact_after(term);
-            contact.accepted.lock().unwrap().insert(2, Instant::now());
-            assert_eq!(contact.latest().is_some(), is_current);
-        }
-    }
-
     /// Otherwise, a leader that gets it after the election of another one would answer reads with
     /// its old stock.
     #[tokio::test(start_paused = true)]
     async fn a_late_result_proves_no_contact_at_the_time_of_a_newer_request() {
-        let contact = contact_after(2);
+        let contact = QuorumContact::after_entry_of(2);
         let unanswered = Unanswered::new(2, contact.clone());
         let first = Instant::now();
         let later = stream::once(tokio::time::sleep(Duration::from_secs(1))).map(|()| request(0));

@@ -1,7 +1,7 @@
 //! Sends all heartbeats to a peer in one long request. They must be cheap, because each round of
 //! linearizable reads needs one.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use futures_util::{
     StreamExt, TryStreamExt,
@@ -11,13 +11,16 @@ use openraft::error::RPCError;
 use tokio::sync::{Mutex, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 
-use super::append_stream::{Answer, TimedRequest};
+use super::{
+    append_stream::{self, TimedRequest},
+    wire::Answer,
+};
 use crate::storage::TypeConfig;
 
-/// The caller gives a heartbeat up after one interval. Its request stays open for this many, because a
+/// The caller gives a heartbeat up after one interval. Its request stays open for at least this many, because a
 /// handshake needs longer than a heartbeat: with a new one each time, a leader on a busy machine would
 /// never reach its followers again.
-const MAX_UNANSWERED: usize = 8;
+const MIN_UNANSWERED: usize = 8;
 
 struct OpenStream {
     heartbeats: mpsc::Sender<TimedRequest>,
@@ -25,11 +28,24 @@ struct OpenStream {
     unanswered: usize,
 }
 
-/// `None` before the first heartbeat, and after a failed one.
-#[derive(Clone, Default)]
-pub(super) struct HeartbeatStream(Arc<Mutex<Option<OpenStream>>>);
+#[derive(Clone)]
+pub(super) struct HeartbeatStream {
+    /// `None` before the first heartbeat, and after a failed one.
+    open: Arc<Mutex<Option<OpenStream>>>,
+    max_unanswered: usize,
+}
 
 impl HeartbeatStream {
+    /// The request also stays open for the heartbeats of the longest round trip.
+    pub(super) fn new(interval: Duration, longest_round_trip: Duration) -> Self {
+        let on_the_way = longest_round_trip.as_millis() / interval.as_millis().max(1) + 1;
+        let on_the_way = usize::try_from(on_the_way).unwrap_or(usize::MAX);
+        Self {
+            open: Arc::default(),
+            max_unanswered: on_the_way.clamp(MIN_UNANSWERED, append_stream::MAX_UNANSWERED),
+        }
+    }
+
     /// Sends the heartbeat in `input`, and returns its result. `open` begins a long request.
     pub(super) async fn send<F>(
         &self,
@@ -42,10 +58,10 @@ impl HeartbeatStream {
             + 'static,
     {
         let heartbeat = input.next().await?;
-        let mut current = self.0.lock().await;
-        current.take_if(|known| known.unanswered == MAX_UNANSWERED);
+        let mut current = self.open.lock().await;
+        current.take_if(|known| known.unanswered == self.max_unanswered);
         let known = current.get_or_insert_with(|| {
-            let (heartbeats, sent) = mpsc::channel(MAX_UNANSWERED);
+            let (heartbeats, sent) = mpsc::channel(self.max_unanswered);
             let opened = stream::once(open(ReceiverStream::new(sent).boxed()));
             OpenStream {
                 heartbeats,
@@ -74,7 +90,7 @@ impl HeartbeatStream {
 
 #[cfg(test)]
 mod tests {
-    use std::{cell::Cell, future::ready, time::Duration};
+    use std::{cell::Cell, future::ready};
 
     use tokio::time::{Instant, timeout};
 
@@ -83,7 +99,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn heartbeats_share_a_request_until_several_have_no_result() {
-        let heartbeats = HeartbeatStream::default();
+        let heartbeats = HeartbeatStream::new(Duration::from_millis(100), Duration::ZERO);
         let requests = Cell::new(0);
         // The peer answers only two heartbeats of each request.
         let open = |sent: BoxStream<'static, TimedRequest>| {
@@ -95,7 +111,7 @@ mod tests {
                 .boxed()))
         };
         let mut answered = Vec::new();
-        for _ in 0..MAX_UNANSWERED + 3 {
+        for _ in 0..MIN_UNANSWERED + 3 {
             let heartbeat = Request {
                 vote: Vote::new(1, 1),
                 prev_log_id: None,
@@ -107,7 +123,7 @@ mod tests {
         }
         assert_eq!(
             answered,
-            [&[true; 2][..], &[false; MAX_UNANSWERED], &[true]].concat()
+            [&[true; 2][..], &[false; MIN_UNANSWERED], &[true]].concat()
         );
         assert_eq!(requests.get(), 2);
     }

@@ -202,11 +202,9 @@ impl RaftNode {
     fn alive_since(&self, asked: Instant, id: u64) -> Result<(usize, usize), MemberError> {
         let receiver = self.raft.metrics();
         let metrics = receiver.borrow_watched();
-        let answers = metrics.heartbeat.as_ref().ok_or(MemberError::NotLeader)?;
+        metrics.heartbeat.as_ref().ok_or(MemberError::NotLeader)?;
         let is_alive = |voter: &u64| {
-            let acked = answers.get(voter).copied().flatten();
-            *voter == self.node_id
-                || acked.is_some_and(|acked| openraft::Instant::elapsed(&*acked) < asked.elapsed())
+            *voter == self.node_id || self.contacts.quorum.has_answered(*voter, asked.elapsed())
         };
         let rest: BTreeSet<u64> = metrics
             .membership_config

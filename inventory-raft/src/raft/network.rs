@@ -25,11 +25,7 @@ use axum::{
     routing::post,
 };
 use base64::{Engine, engine::general_purpose::STANDARD};
-use futures_util::{
-    Stream, StreamExt, TryStreamExt,
-    future::{BoxFuture, join_all},
-    stream::BoxStream,
-};
+use futures_util::{Stream, StreamExt, TryStreamExt, future::BoxFuture, stream::BoxStream};
 use http::{Request as Sent, StatusCode, request::Builder};
 use http_body_util::{BodyExt, Full, Limited, StreamBody, combinators::UnsyncBoxBody};
 use hyper::body::{Frame, Incoming};
@@ -51,13 +47,14 @@ use tokio::{
 use tokio_util::io::ReaderStream;
 
 use super::{
-    append_stream::{self, Answer, QuorumContact, TimedRequest, Unanswered},
+    append_stream::{self, TimedRequest, Unanswered},
     heartbeat_stream::HeartbeatStream,
     leader_failure_detector::LeaderFailureDetector,
     peer_auth::{PeerAuth, Sender, authenticate, refuse},
+    quorum_contact::QuorumContact,
     snapshot_transfer::SnapshotTransfer,
     state_machine::{Raft, SharedState, SnapshotOf},
-    wire::Candidacy,
+    wire::{Answer, Candidacy},
 };
 use crate::storage::{
     Coded, Format, Peer, SnapshotDir, SnapshotFile, SnapshotMeta, TypeConfig, Vote,
@@ -97,15 +94,22 @@ type PeerClients = BTreeMap<u64, (PeerClient, Arc<AtomicBool>)>;
 pub(super) struct NetworkFactory {
     auth: PeerAuth,
     contact: QuorumContact,
+    heartbeat: Duration,
     tls: Option<Tls>,
     clients: Arc<Mutex<PeerClients>>,
 }
 
 impl NetworkFactory {
-    pub(super) fn new(auth: PeerAuth, contact: QuorumContact, tls: Option<Tls>) -> Self {
+    pub(super) fn new(
+        auth: PeerAuth,
+        contact: QuorumContact,
+        heartbeat: Duration,
+        tls: Option<Tls>,
+    ) -> Self {
         Self {
             auth,
             contact,
+            heartbeat,
             tls,
             clients: Arc::default(),
         }
@@ -134,29 +138,15 @@ impl NetworkFactory {
         }
     }
 
-    /// Sends `connections` concurrent requests to each member, and records its data directory and its
-    /// report. This keeps connections open between followers. An election needs them at once, and a
-    /// new one takes several round trips.
-    pub(super) async fn ping(&self, members: &[(u64, Peer)], connections: usize) {
-        let ours = self.auth.known_peers.ours.0;
-        let others = members.iter().filter(|(id, _)| *id != ours);
-        let ping = |(id, peer): (u64, Peer)| async move {
-            let link = self.link(id, &peer);
-            let request = link.request("meet").body(whole(Vec::new()));
-            // The task keeps a slow handshake going, so that a busy node gets a connection too.
-            let sent = tokio::spawn(async move {
-                let sent = timeout(EXCHANGE_LIMIT, link.send(request)).await;
-                if let Err(error) = sent.unwrap_or_else(|late| Err(late.into())) {
-                    tracing::debug!(id, %error, "a member does not respond");
-                }
-            });
-            let _ = timeout(CONNECT_LIMIT, sent).await;
-        };
-        let mut pings = Vec::new();
-        for member in others {
-            pings.extend((0..connections).map(|_| ping(member.clone())));
-        }
-        join_all(pings).await;
+    /// Sends an empty request to a member, and records its data directory and its report.
+    pub(super) fn meet(
+        &self,
+        id: u64,
+        peer: &Peer,
+    ) -> impl Future<Output = io::Result<()>> + use<> {
+        let link = self.link(id, peer);
+        let request = link.request("meet").body(whole(Vec::new()));
+        async move { link.send(request).await.map(drop) }
     }
 }
 
@@ -168,8 +158,9 @@ impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, node: &Peer) -> PeerLink {
+        let heartbeats = HeartbeatStream::new(self.heartbeat, self.contact.longest_round_trip());
         PeerLink {
-            heartbeats: Some(HeartbeatStream::default()),
+            heartbeats: Some(heartbeats),
             ..self.link(target, node)
         }
     }
@@ -308,7 +299,8 @@ impl PeerLink {
         let unanswered = Unanswered::new(self.target, self.contact.clone());
         let requests = append_stream::request_body(requests, unanswered.clone());
         let request = self.request("append-stream").body(streamed(requests));
-        let response = timeout(ttl * SETUP_TTLS, self.send(request)).await;
+        let limit = (ttl * SETUP_TTLS).max(self.contact.longest_round_trip());
+        let response = timeout(limit, self.send(request)).await;
         let response = response
             .map_err(|late| unreachable_peer(&late))?
             .map_err(|error| unreachable_peer(&error))?;
@@ -384,10 +376,9 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
             let append = |requests| link.append(requests, option.soft_ttl());
             let answers: BoxStream<'s, _> = match &self.heartbeats {
                 Some(heartbeats) => {
-                    // openraft sends no further heartbeat while it waits for a result, so a late one
-                    // would let the follower start an election.
-                    let answer = timeout(option.hard_ttl(), heartbeats.send(input, append)).await;
-                    futures_util::stream::iter(answer.ok().flatten()).boxed()
+                    let result = heartbeats.send(input, append);
+                    let answer = self.contact.heartbeat(self.target, &option, result).await;
+                    futures_util::stream::iter(answer).boxed()
                 }
                 None => {
                     metrics::counter!("inventory_append_streams_total").increment(1);

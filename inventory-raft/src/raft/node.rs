@@ -21,13 +21,16 @@ use storefront_tls::Tls;
 use tokio::{sync::watch, time};
 
 use super::{
-    append_stream::QuorumContact,
     checkpointer::Checkpointer,
+    condition::OwnCondition,
     election_timeout::election_timeouts,
+    health::Progress,
     leader_failure_detector::LeaderFailureDetector,
     network::{NetworkFactory, PeerServer, raft_router},
     peer_auth::PeerAuth,
     peer_reports::PeerReports,
+    pings::Pings,
+    quorum_contact::QuorumContact,
     region_reports::RegionReports,
     state_machine::{Raft, SharedState, StateMachine},
     view::{self, View},
@@ -44,14 +47,6 @@ use crate::{
 /// a restart. They take about 30 MiB with single purchases, 250 MiB with full entries, and 2 GiB
 /// with the largest batches.
 const KEEP_ENTRIES: u64 = 2_000;
-
-/// Pause between two requests to the other members. Connections close after 30 s without a request.
-const PING_INTERVAL: Duration = Duration::from_secs(1);
-
-/// A new leader needs a connection for entries and one for heartbeats, while a ping may have a third.
-/// Every tenth round of pings uses that many.
-const WARM_CONNECTIONS: usize = 3;
-const WARM_INTERVAL: usize = 10;
 
 /// Entries in one append request, which also has a limit in bytes.
 const MAX_APPEND_ENTRIES: u64 = 64;
@@ -141,10 +136,19 @@ pub(crate) struct LogProgress {
 }
 
 /// Data that a node shares with its network.
-#[derive(Clone, Default)]
+#[derive(Clone)]
 pub(crate) struct Contacts {
     pub(crate) reports: PeerReports,
     pub(crate) quorum: QuorumContact,
+}
+
+impl Contacts {
+    pub(crate) fn new(election_timeout: Duration) -> Self {
+        Self {
+            reports: PeerReports::default(),
+            quorum: QuorumContact::new(election_timeout),
+        }
+    }
 }
 
 pub(crate) struct RaftNode {
@@ -159,7 +163,9 @@ pub(crate) struct RaftNode {
     started: time::Instant,
     snapshots: SnapshotDir,
     checkpointer: Mutex<Option<Checkpointer>>,
-    contacts: Contacts,
+    pub(super) contacts: Contacts,
+    /// `None` until this node has led.
+    pub(super) progress: Mutex<Option<Progress>>,
 }
 
 impl RaftNode {
@@ -176,20 +182,32 @@ impl RaftNode {
         let shared = Arc::new(SharedState::new(applied));
         let checkpointer = Checkpointer::start(shared.clone(), store)?;
         let log = LogStore::open(&config.data_dir)?;
-        let contacts = Contacts::default();
+        let contacts = Contacts::new(config.election_timeout);
         let auth = PeerAuth {
             cluster_id: config.cluster_id.as_str().into(),
             known_peers,
             reports: contacts.reports.clone(),
         };
-        let network = NetworkFactory::new(auth.clone(), contacts.quorum.clone(), tls.cloned());
+        let network = NetworkFactory::new(
+            auth.clone(),
+            contacts.quorum.clone(),
+            config.heartbeat,
+            tls.cloned(),
+        );
         let node_id = config.node_id;
         let election_timeout = config.election_timeout;
         let detector = LeaderFailureDetector::default();
         let mut node =
             Self::begin(config, shared, snapshots, log, network.clone(), contacts).await?;
         node.checkpointer = Mutex::new(Some(checkpointer));
-        tokio::spawn(ping_members(node.raft.clone(), node.view.clone(), network));
+        let pings = Pings {
+            node_id,
+            network,
+            tls: tls.cloned(),
+            own: node.condition().clone(),
+            election_timeout,
+        };
+        tokio::spawn(pings.run(node.raft.clone(), node.view.clone()));
         tokio::spawn(detector.clone().run(
             node.raft.clone(),
             node.view.clone(),
@@ -249,6 +267,7 @@ impl RaftNode {
             snapshots,
             checkpointer: Mutex::default(),
             contacts,
+            progress: Mutex::default(),
         })
     }
 
@@ -273,13 +292,18 @@ impl RaftNode {
             .agreed_time(crate::clock::now(), &self.voters())
     }
 
-    fn voters(&self) -> Vec<u64> {
+    pub(super) fn voters(&self) -> Vec<u64> {
         self.view()
             .members
             .iter()
             .filter(|member| member.role == MemberRole::Voter)
             .map(|voter| voter.id)
             .collect()
+    }
+
+    /// What this node reports to its peers about itself.
+    pub(crate) fn condition(&self) -> &OwnCondition {
+        &self.contacts.reports.own
     }
 
     /// Reports to the peers whether this node is nearly full. Returns true if so many peers are
@@ -289,7 +313,7 @@ impl RaftNode {
     }
 
     /// Peers whose clocks differ from this node's, and by how many milliseconds they are ahead.
-    pub(crate) fn skewed_clocks(&self) -> Vec<(u64, f64)> {
+    pub(crate) fn skewed_clocks(&self) -> Vec<(u64, i64)> {
         self.contacts.reports.skewed()
     }
 
@@ -368,7 +392,7 @@ impl RaftNode {
         let asked = time::Instant::now();
         loop {
             match self.raft.ensure_linearizable(ReadPolicy::ReadIndex).await {
-                // openraft also accepts the late response to a snapshot.
+                // openraft also accepts presumed heartbeats, and the late response to a snapshot.
                 Ok(_) if self.contacts.quorum.latest() < Some(asked) => {}
                 Ok(_) => return Ok(()),
                 Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(_))) => {
@@ -522,25 +546,6 @@ impl RaftNode {
     }
 }
 
-/// Runs until Raft stops.
-async fn ping_members(raft: Raft, mut views: watch::Receiver<Arc<View>>, network: NetworkFactory) {
-    let metrics = raft.server_metrics();
-    for round in (0..WARM_INTERVAL).cycle() {
-        let members: Vec<(u64, Peer)> = {
-            let seen = metrics.borrow_watched();
-            seen.membership_config
-                .nodes()
-                .map(|(id, peer)| (*id, peer.clone()))
-                .collect()
-        };
-        let connections = if round == 0 { WARM_CONNECTIONS } else { 1 };
-        network.ping(&members, connections).await;
-        if let Ok(Err(_)) = time::timeout(PING_INTERVAL, views.changed()).await {
-            return;
-        }
-    }
-}
-
 fn raft_config(config: &RaftConfig) -> Result<Config, StartError> {
     let ms = |duration: Duration| u64::try_from(duration.as_millis()).unwrap_or(u64::MAX);
     let (shortest, longest) = election_timeouts(config.election_timeout);
@@ -561,6 +566,9 @@ fn raft_config(config: &RaftConfig) -> Result<Config, StartError> {
         // If it lost them and went on leading in the same term, it would put other entries in their
         // places.
         enable_leader_restore: Some(false),
+        // A node cannot tell the loss of its last second from a torn write. The leader has those
+        // entries, so it stops counting them for that node, and sends them again.
+        allow_log_reversion: Some(true),
         ..Config::default()
     };
     settings

@@ -13,7 +13,10 @@ use storefront_tls::PeerName;
 use tokio::time::Instant;
 use uuid::Uuid;
 
-use super::peer_reports::{PeerReports, Report};
+use super::{
+    condition::Condition,
+    peer_reports::{PeerReports, Report},
+};
 use crate::{
     clock,
     ledger::{COMMAND_SET, LogTime},
@@ -33,6 +36,10 @@ const CLOCK_HEADER: &str = "raft-clock";
 const COMMAND_SET_HEADER: &str = "raft-command-set";
 /// In responses: 1 if the disk or the memory of the node is nearly full, or 0.
 const FULL_HEADER: &str = "raft-full";
+/// In responses: 1 if the syncs of the node hang, or 0.
+const SLOW_DISK_HEADER: &str = "raft-slow-disk";
+/// In responses, once for each member that the node cannot connect to.
+const UNREACHABLE_HEADER: &str = "raft-unreachable";
 
 #[derive(Clone)]
 pub(super) struct PeerAuth {
@@ -80,13 +87,20 @@ impl PeerAuth {
         if let Some(clock) = parse(headers, CLOCK_HEADER) {
             // Older releases do not send the header, and know only the first set.
             let command_set = parse(headers, COMMAND_SET_HEADER).unwrap_or(1);
-            let is_full = parse(headers, FULL_HEADER) == Some(1);
+            let unreachable = headers.get_all(UNREACHABLE_HEADER).iter();
+            let condition = Condition {
+                is_full: parse(headers, FULL_HEADER) == Some(1),
+                has_slow_disk: parse(headers, SLOW_DISK_HEADER) == Some(1),
+                unreachable: unreachable
+                    .filter_map(|id| id.to_str().ok()?.parse().ok())
+                    .collect(),
+            };
             self.reports.record(
                 from,
                 Report {
                     clock: LogTime(clock),
                     command_set,
-                    is_full,
+                    condition,
                 },
                 asked,
             );
@@ -172,7 +186,16 @@ pub(super) async fn authenticate(
     let headers = response.headers_mut();
     headers.insert(CLOCK_HEADER, clock.0.into());
     headers.insert(COMMAND_SET_HEADER, COMMAND_SET.into());
-    headers.insert(FULL_HEADER, u16::from(auth.reports.is_full()).into());
+    let Condition {
+        is_full,
+        has_slow_disk,
+        unreachable,
+    } = auth.reports.own.now();
+    headers.insert(FULL_HEADER, u16::from(is_full).into());
+    headers.insert(SLOW_DISK_HEADER, u16::from(has_slow_disk).into());
+    for member in unreachable {
+        headers.append(UNREACHABLE_HEADER, member.into());
+    }
     if let Ok(ours) = HeaderValue::from_str(&auth.known_peers.ours.1.to_string()) {
         headers.insert(DIRECTORY_HEADER, ours);
     }

@@ -1,5 +1,5 @@
-//! Every response of a peer contains its wall clock, the commands that it knows, and whether it is
-//! nearly full.
+//! Every response of a peer contains its wall clock, the commands that it knows, and its
+//! [`Condition`].
 //!
 //! The log's clock never goes back. One entry from a leader whose wall clock is two days ahead
 //! would end every hold, forget every outcome, and make every correct command id "too old" until
@@ -8,56 +8,63 @@
 
 use std::{
     collections::BTreeMap,
-    sync::{Arc, Mutex, PoisonError, atomic},
+    sync::{Arc, Mutex, PoisonError},
     time::Duration,
 };
 
 use tokio::time::Instant;
 
+use super::condition::{Condition, OwnCondition};
 use crate::ledger::LogTime;
 
 /// A difference of two clocks that raises an alarm. The alert `ClockWrong` uses the same limit.
-const MAX_SKEW_MS: u64 = 1_000;
+pub(super) const MAX_SKEW_MS: u64 = 1_000;
 
 /// Age at which a report no longer raises an alarm. Nodes contact each other every second.
-const MAX_AGE: Duration = Duration::from_secs(30);
+const MAX_AGE: Duration = Duration::from_secs(10);
 
-#[derive(Clone, Copy)]
+#[derive(Clone)]
 pub(crate) struct Report {
     pub(crate) clock: LogTime,
     /// See [`crate::ledger::Command::since`].
     pub(crate) command_set: u32,
-    /// The disk or the memory of the node is nearly full.
-    pub(crate) is_full: bool,
+    pub(crate) condition: Condition,
 }
 
-#[derive(Clone, Copy)]
+/// A node as this node has last seen it.
+#[derive(Default)]
+pub(super) struct Observed {
+    pub(super) condition: Condition,
+    /// How far its clock is at least ahead of this node's.
+    pub(super) ahead_ms: i64,
+}
+
 struct Received {
     report: Report,
     /// When this node sent its request. The monotonic clock measures the time since then, so a jump
     /// of the wall clock does not matter.
     asked: Instant,
-    /// How far the peer's clock is ahead of this node's.
-    ahead_ms: f64,
+    /// See [`Observed::ahead_ms`].
+    ahead_ms: i64,
 }
 
 /// The last report of each peer.
 #[derive(Clone, Default)]
 pub(crate) struct PeerReports {
     received: Arc<Mutex<BTreeMap<u64, Received>>>,
-    /// This node is nearly full. Its own reports contain this.
-    is_full: Arc<atomic::AtomicBool>,
+    pub(super) own: OwnCondition,
 }
 
 impl PeerReports {
     pub(crate) fn record(&self, peer: u64, report: Report, asked: Instant) {
-        // The peer read its clock when the request arrived, halfway through a short exchange. A
-        // snapshot has a long one.
-        let elapsed_ms = asked.elapsed().as_secs_f64() * 1_000.0;
-        let ours =
-            crate::clock::now().0 as f64 - elapsed_ms + elapsed_ms.min(MAX_SKEW_MS as f64) / 2.0;
-        let ahead_ms = report.clock.0 as f64 - ours;
-        metrics::gauge!("inventory_peer_clock_ahead_ms", "peer" => peer.to_string()).set(ahead_ms);
+        // The peer read its clock at some time of the exchange, which can take long. Only a difference
+        // beyond that time is certain.
+        let ours = crate::clock::now().0;
+        let elapsed_ms = u64::try_from(asked.elapsed().as_millis()).unwrap_or(u64::MAX);
+        let nearest = report.clock.0.clamp(ours.saturating_sub(elapsed_ms), ours);
+        let ahead_ms = report.clock.0.wrapping_sub(nearest).cast_signed();
+        metrics::gauge!("inventory_peer_clock_ahead_ms", "peer" => peer.to_string())
+            .set(ahead_ms as f64);
         let received = Received {
             report,
             asked,
@@ -69,13 +76,36 @@ impl PeerReports {
             .insert(peer, received);
     }
 
-    /// Peers whose clocks differ from this node's, and by how many milliseconds they are ahead.
-    pub(crate) fn skewed(&self) -> Vec<(u64, f64)> {
+    /// This node, which has the id `ours`, and the peers with current reports.
+    pub(super) fn observed(&self, ours: u64) -> BTreeMap<u64, Observed> {
+        let own = Observed {
+            condition: self.own.now(),
+            ahead_ms: 0,
+        };
+        self.current().into_iter().chain([(ours, own)]).collect()
+    }
+
+    fn current(&self) -> Vec<(u64, Observed)> {
         let known = self.received.lock().unwrap_or_else(PoisonError::into_inner);
-        let skewed = known.iter().filter(|(_, peer)| {
-            peer.ahead_ms.abs() > MAX_SKEW_MS as f64 && peer.asked.elapsed() < MAX_AGE
-        });
-        skewed.map(|(id, peer)| (*id, peer.ahead_ms)).collect()
+        let current = known
+            .iter()
+            .filter(|(_, peer)| peer.asked.elapsed() < MAX_AGE);
+        let observed = |peer: &Received| Observed {
+            condition: peer.report.condition.clone(),
+            ahead_ms: peer.ahead_ms,
+        };
+        current.map(|(id, peer)| (*id, observed(peer))).collect()
+    }
+
+    /// Peers whose clocks differ from this node's, and by how many milliseconds they are ahead.
+    pub(crate) fn skewed(&self) -> Vec<(u64, i64)> {
+        let clocks = self
+            .current()
+            .into_iter()
+            .map(|(id, peer)| (id, peer.ahead_ms));
+        clocks
+            .filter(|(_, ms)| ms.unsigned_abs() > MAX_SKEW_MS)
+            .collect()
     }
 
     /// The newest command set that all `members` know. A member that has not reported may run the
@@ -88,18 +118,15 @@ impl PeerReports {
             .unwrap_or(u32::MAX)
     }
 
-    pub(super) fn is_full(&self) -> bool {
-        self.is_full.load(atomic::Ordering::Relaxed)
-    }
-
     /// Sets whether this node is nearly full. Returns true if so many other voters are full that
     /// the rest is no majority.
     pub(super) fn report_full(&self, is_full: bool, voters: &[u64]) -> bool {
-        self.is_full.store(is_full, atomic::Ordering::Relaxed);
+        self.own.set_full(is_full);
         let known = self.received.lock().unwrap_or_else(PoisonError::into_inner);
         let full = voters
             .iter()
-            .filter(|voter| known.get(voter).is_some_and(|peer| peer.report.is_full))
+            .filter_map(|voter| known.get(voter))
+            .filter(|peer| peer.report.condition.is_full)
             .count();
         full > 0 && full * 2 >= voters.len()
     }
@@ -138,7 +165,7 @@ mod tests {
         Report {
             clock,
             command_set: 2,
-            is_full: false,
+            condition: Condition::default(),
         }
     }
 
@@ -176,12 +203,12 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_snapshot_that_takes_20_s_raises_no_clock_alarm() {
+    async fn a_snapshot_that_takes_5_s_raises_no_clock_alarm() {
         let reports = PeerReports::default();
         let asked = Instant::now();
-        tokio::time::advance(Duration::from_secs(20)).await;
+        tokio::time::advance(Duration::from_secs(5)).await;
         // The wall clock does not advance with tokio's.
-        reports.record(2, at(LogTime(crate::clock::now().0 - 20_000)), asked);
+        reports.record(2, at(LogTime(crate::clock::now().0 - 5_000)), asked);
         assert!(reports.skewed().is_empty(), "{:?}", reports.skewed());
     }
 
@@ -189,14 +216,9 @@ mod tests {
     fn one_full_node_of_three_is_no_risk() {
         let reports = PeerReports::default();
         for (full, is_at_risk) in [(2, false), (3, true)] {
-            reports.record(
-                full,
-                Report {
-                    is_full: true,
-                    ..at(LogTime(0))
-                },
-                Instant::now(),
-            );
+            let mut report = at(LogTime(0));
+            report.condition.is_full = true;
+            reports.record(full, report, Instant::now());
             assert_eq!(reports.report_full(false, &[1, 2, 3]), is_at_risk);
         }
     }

@@ -1,28 +1,45 @@
-//! Moves the leader to the region of PostgreSQL's primary. A checkout goes to the leader and then to
-//! PostgreSQL, so it crosses the ocean only once if both are in one region.
+//! Moves the leader away from an unhealthy node, and to the region of PostgreSQL's primary. A checkout
+//! goes to the leader and then to PostgreSQL, so it crosses the ocean only once if both are in one region.
 //!
 //! Each transfer interrupts writes, so the target must have been healthy for a while.
 
 use std::time::Duration;
 
-use openraft::{Instant as _, ServerState, async_runtime::WatchReceiver};
+use openraft::{ServerState, async_runtime::WatchReceiver};
 use storefront_tls::failover::{Distances, Report, primary_region};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::node::RaftNode;
+use super::{health::Trouble, node::RaftNode};
 use crate::ledger::Settings;
 
-/// A voter must be healthy for this time before it becomes the leader.
-const HEALTHY_FOR: Duration = Duration::from_secs(10);
+/// How soon the leadership moves.
+#[derive(Clone, Copy)]
+struct Pace {
+    /// A voter must be the best one for this time before it becomes the leader.
+    best_for: Duration,
+    /// Pause between two attempts. The leader takes no commands during an attempt.
+    retry_after: Duration,
+}
 
-/// Pause between two attempts. The leader takes no commands during an attempt.
-const RETRY_AFTER: Duration = Duration::from_secs(30);
+const WHILE_HEALTHY: Pace = Pace {
+    best_for: Duration::from_secs(10),
+    retry_after: Duration::from_secs(30),
+};
 
-/// A healthy voter has answered within this many heartbeats.
+/// Checkouts may fail meanwhile, so the leader waits only for a second report of each peer.
+const WHILE_UNHEALTHY: Pace = Pace {
+    best_for: Duration::from_millis(1_500),
+    retry_after: Duration::from_secs(5),
+};
+
+/// A voter's link is slow if none of its answers in this time was quick. A busy voter has some.
+const SLOW_LINK_AFTER: Duration = Duration::from_secs(2);
+
+/// A successor has answered within this many heartbeats.
 const MAX_MISSED_HEARTBEATS: u32 = 4;
 
-/// A healthy voter lacks at most this many entries. It must get them before the election.
+/// A successor lacks at most this many entries. It must get them before the election.
 const MAX_LAG: u64 = 16;
 
 /// Time limit for the next leader's election while this node stops. It normally takes a few
@@ -58,11 +75,24 @@ impl PreferredLeader {
     }
 
     pub(crate) async fn step(&mut self, node: &RaftNode) {
-        let voters = node.healthy_voters(self.heartbeat * MAX_MISSED_HEARTBEATS);
+        if !node.is_leader() {
+            self.candidate = None;
+            return;
+        }
+        let successors = node.successors(self.heartbeat * MAX_MISSED_HEARTBEATS);
+        let fit = successors.into_iter().filter(|voter| voter.is_fit);
+        let mut voters = Vec::from_iter(fit.map(|voter| (voter.id, voter.region)));
+        let trouble = node.reason_to_resign();
+        if trouble.is_none() {
+            let view = node.view();
+            let own = view.members.iter().find(|member| member.id == node.node_id);
+            voters.extend(own.map(|own| (own.id, own.region.clone())));
+        }
         let settings = node.shared.read().inventory.settings().clone();
         let best = self.best(node.node_id, &voters, &settings, &node.region_reports.all());
         let candidate = best.filter(|best| *best != node.node_id);
-        let Some(to) = self.due(candidate, Instant::now()) else {
+        let pace = trouble.map_or(WHILE_HEALTHY, |_| WHILE_UNHEALTHY);
+        let Some(to) = self.due(candidate, pace, Instant::now()) else {
             return;
         };
         // Without an answer to the transfer, the cluster has no leader for an election timeout.
@@ -74,7 +104,13 @@ impl PreferredLeader {
             self.last_attempt = None;
             return;
         }
-        tracing::info!(to, "transferring the leadership to the preferred region");
+        match trouble {
+            Some(trouble) => tracing::warn!(
+                to,
+                "transferring the leadership, because this node {trouble}"
+            ),
+            None => tracing::info!(to, "transferring the leadership to the preferred region"),
+        }
         if let Err(error) = node.transfer_leader(to).await {
             tracing::warn!(error, "cannot transfer the leadership");
         }
@@ -115,16 +151,16 @@ impl PreferredLeader {
     }
 
     /// `candidate` is healthy now. Returns it if it has been healthy for long enough.
-    fn due(&mut self, candidate: Option<u64>, now: Instant) -> Option<u64> {
+    fn due(&mut self, candidate: Option<u64>, pace: Pace, now: Instant) -> Option<u64> {
         let before = self
             .candidate
             .filter(|(voter, _)| Some(*voter) == candidate);
         self.candidate = before.or(candidate.map(|voter| (voter, now)));
         let (voter, since) = self.candidate?;
-        if now - since < HEALTHY_FOR
+        if now - since < pace.best_for
             || self
                 .last_attempt
-                .is_some_and(|last| now - last < RETRY_AFTER)
+                .is_some_and(|last| now - last < pace.retry_after)
         {
             return None;
         }
@@ -133,7 +169,26 @@ impl PreferredLeader {
     }
 }
 
+/// Another voter that could take over at once.
+struct Successor {
+    id: u64,
+    region: String,
+    /// It is healthy, and its link is quick enough for an election.
+    is_fit: bool,
+}
+
 impl RaftNode {
+    /// The trouble of this leader, if the other voters can do without it. Otherwise a transfer would
+    /// replace a bad leader with none.
+    fn reason_to_resign(&self) -> Option<Trouble> {
+        let trouble = *self.troubles().get(&self.node_id)?;
+        let voters = self.voters();
+        let contact = &self.contacts.quorum;
+        let answers = |id: &&u64| contact.has_answered(**id, contact.longest_round_trip());
+        let has_quorum = voters.iter().filter(answers).count() * 2 > voters.len();
+        (trouble.ends_leadership() && has_quorum).then_some(trouble)
+    }
+
     /// Waits for `shutdown`, then transfers the leadership, so that no checkout waits for an election.
     pub(crate) async fn hand_over_after(&self, shutdown: CancellationToken, heartbeat: Duration) {
         let mut views = self.view.clone();
@@ -154,10 +209,9 @@ impl RaftNode {
         let until = Instant::now() + max_silence;
         let to = loop {
             let drained = self.shared.read().inventory.settings().drained.clone();
-            let voters = self.healthy_voters(max_silence).into_iter();
-            let others = voters.filter(|(id, _)| *id != self.node_id);
-            match others.min_by_key(|(_, region)| drained.contains(region)) {
-                Some((to, _)) => break to,
+            let successors = self.successors(max_silence).into_iter();
+            match successors.min_by_key(|voter| (!voter.is_fit, drained.contains(&voter.region))) {
+                Some(to) => break to.id,
                 // A new leader has no heartbeat responses yet.
                 None if self.is_leader() && Instant::now() < until => {
                     tokio::time::sleep(Duration::from_millis(5)).await
@@ -186,46 +240,39 @@ impl RaftNode {
         let asked = Instant::now();
         while asked.elapsed() < limit {
             tokio::time::sleep(Duration::from_millis(5)).await;
-            if self
-                .healthy_voters(asked.elapsed())
-                .iter()
-                .any(|(id, _)| *id == voter)
-            {
+            if self.contacts.quorum.has_answered(voter, asked.elapsed()) {
                 return true;
             }
         }
         false
     }
 
-    /// This node and the voters that could lead at once, with their regions. Empty if this node does
-    /// not lead.
-    fn healthy_voters(&self, max_silence: Duration) -> Vec<(u64, String)> {
-        let receiver = self.raft.metrics();
-        let seen = receiver.borrow_watched();
+    /// Empty if this node does not lead.
+    fn successors(&self, max_silence: Duration) -> Vec<Successor> {
+        let troubles = self.troubles();
+        let seen = self.raft.metrics().borrow_watched().clone();
         let membership = seen.membership_config.membership();
         let leads = seen.state == ServerState::Leader && membership.get_joint_config().len() == 1;
-        let (true, Some(answers), Some(replicated)) = (leads, &seen.heartbeat, &seen.replication)
-        else {
+        let (true, Some(replicated)) = (leads, &seen.replication) else {
             return Vec::new();
         };
-        let is_healthy = |id: &u64| {
-            let answers_in_time = answers
-                .get(id)
-                .copied()
-                .flatten()
-                .is_some_and(|at| at.elapsed() < max_silence);
-            let has = replicated
-                .get(id)
-                .copied()
-                .flatten()
-                .map_or(0, |last| last.index);
-            answers_in_time && has + MAX_LAG > seen.last_log_index.unwrap_or_default()
+        let contact = &self.contacts.quorum;
+        let is_current = |id: &u64| {
+            let has = replicated.get(id).copied().flatten();
+            let has = has.map_or(0, |last| last.index);
+            contact.has_answered(*id, max_silence)
+                && has + MAX_LAG > seen.last_log_index.unwrap_or_default()
         };
-        membership
-            .voter_ids()
-            .filter(|id| *id == self.node_id || is_healthy(id))
-            .filter_map(|id| Some((id, membership.get_node(&id)?.region.clone())))
-            .collect()
+        let successor = |id: u64| {
+            let is_quick = contact.has_answered_quickly(id, SLOW_LINK_AFTER.max(max_silence));
+            Some(Successor {
+                id,
+                region: membership.get_node(&id)?.region.clone(),
+                is_fit: is_quick && !troubles.contains_key(&id),
+            })
+        };
+        let others = membership.voter_ids().filter(|id| *id != self.node_id);
+        others.filter(is_current).filter_map(successor).collect()
     }
 }
 
@@ -283,29 +330,22 @@ mod tests {
     #[test]
     fn a_voter_must_be_healthy_for_a_while_and_attempts_have_pauses() {
         let began = Instant::now();
-        let at = |s| began + Duration::from_secs(s);
         let mut leader = PreferredLeader::new(Some("eu".to_owned()), Duration::from_millis(100));
+        let mut due =
+            |candidate, s| leader.due(candidate, WHILE_HEALTHY, began + Duration::from_secs(s));
+        assert_eq!(due(Some(1), 0), None);
+        assert_eq!(due(Some(1), 9), None);
+        assert_eq!(due(None, 9), None, "it does not answer");
+        assert_eq!(due(Some(1), 10), None);
+        assert_eq!(due(Some(1), 19), None);
         assert_eq!(
-            [leader.due(Some(1), at(0)), leader.due(Some(1), at(9))],
-            [None, None]
-        );
-        assert_eq!(leader.due(None, at(9)), None, "it does not answer");
-        assert_eq!(
-            [leader.due(Some(1), at(10)), leader.due(Some(1), at(19))],
-            [None, None]
-        );
-        assert_eq!(
-            leader.due(Some(2), at(19)),
+            due(Some(2), 19),
             None,
             "another voter must be healthy for as long"
         );
-        assert_eq!(
-            [leader.due(Some(2), at(28)), leader.due(Some(2), at(29))],
-            [None, Some(2)]
-        );
-        assert_eq!(
-            [leader.due(Some(2), at(58)), leader.due(Some(2), at(59))],
-            [None, Some(2)]
-        );
+        assert_eq!(due(Some(2), 28), None);
+        assert_eq!(due(Some(2), 29), Some(2));
+        assert_eq!(due(Some(2), 58), None);
+        assert_eq!(due(Some(2), 59), Some(2));
     }
 }

@@ -2,6 +2,7 @@
 
 use openraft::{
     async_runtime::WatchReceiver,
+    error::RPCError,
     raft::{
         AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderError,
         TransferLeaderRequest, TransferLeaderResponse, VoteRequest, VoteResponse,
@@ -11,6 +12,9 @@ use serde::{Deserialize, Serialize};
 
 use super::state_machine::Raft;
 use crate::storage::{Coded, Format, LogEntry, LogId, TypeConfig, Vote};
+
+/// The result of an append request.
+pub(crate) type Answer = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;
 
 /// Asks for a vote or a pre-vote.
 #[derive(Serialize, Deserialize)]

@@ -1,7 +1,7 @@
-//! Checks disk, memory, clocks and snapshots every second, and raises alarms.
+//! Checks disk, memory, clocks, snapshots and the voters every second, and raises alarms.
 //!
-//! The leader refuses new reservations before its disk or its memory is full, or those of half of
-//! the voters. It can then still confirm or release those that it has.
+//! The leader refuses new reservations before the disks or the memory of half of the voters are full,
+//! or its own until it has handed over. It can then still confirm or release those that it has.
 
 use std::{
     fs, io,
@@ -10,7 +10,7 @@ use std::{
     time::Duration,
 };
 
-use inventory_api::{Alarm, AlarmKind};
+use inventory_api::{Alarm, AlarmKind, node_problem};
 use storefront_tls::failover::ShopProblem;
 use tokio::sync::watch;
 
@@ -29,6 +29,10 @@ const HYSTERESIS: u64 = 10;
 /// Operators hear of a limit when this much of it is used.
 const WARNING_PERCENT: u64 = 80;
 
+/// The ledger's clock may be this far ahead. The clocks that set it may differ by a second, and a new
+/// leader's estimate of them by another.
+const MAX_LEDGER_AHEAD_MS: u64 = 5_000;
+
 /// Limits in bytes.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Limits {
@@ -43,7 +47,7 @@ pub(crate) struct Limits {
 pub(crate) struct Status {
     pub(crate) free_disk: u64,
     pub(crate) data: u64,
-    pub(crate) alarms: Vec<Alarm>,
+    alarms: Vec<Alarm>,
     /// The leader must not take new reservations.
     pub(crate) is_full: bool,
     /// A limit that is near.
@@ -56,7 +60,7 @@ impl Status {
     }
 
     /// Without the alarm `restored`, which the placement has sooner.
-    pub(crate) fn problems(&self) -> Vec<ShopProblem> {
+    fn problems(&self, of_voters: &[Alarm]) -> Vec<ShopProblem> {
         let of_alarm = |alarm: &Alarm| {
             let detail = format!("inventory node {}: {}", alarm.node_id, alarm.detail);
             let (effect, runbook) = match alarm.alarm {
@@ -64,6 +68,10 @@ impl Status {
                 AlarmKind::NoSpace | AlarmKind::NoMemory => {
                     return Some(ShopProblem::inventory_full(detail));
                 }
+                AlarmKind::Unhealthy | AlarmKind::UnfitToLead => {
+                    return Some(node_problem(alarm.node_id, &alarm.detail));
+                }
+                AlarmKind::LedgerClockAhead => ("holds end late", "clock-skew"),
                 AlarmKind::SnapshotFailed => ("the inventory's disk fills up", "disk-full"),
                 AlarmKind::ClockSkew => {
                     ("holds and quotes may end at the wrong time", "clock-skew")
@@ -72,7 +80,8 @@ impl Status {
             let code = alarm.alarm.to_string();
             Some(ShopProblem::new(&code, effect, detail, runbook))
         };
-        let mut problems: Vec<_> = self.alarms.iter().filter_map(of_alarm).collect();
+        let alarms = self.alarms.iter().chain(of_voters);
+        let mut problems: Vec<_> = alarms.filter_map(of_alarm).collect();
         if self.is_full && !problems.iter().any(|problem| problem.stops_sales) {
             let detail = "too many inventory nodes lack disk space or memory";
             problems.push(ShopProblem::inventory_full(detail));
@@ -109,6 +118,15 @@ fn is_under(free: u64, limit: u64, was_under: bool) -> bool {
     }
 }
 
+fn set_gauge(alarm: AlarmKind, is_raised: bool) {
+    metrics::gauge!("inventory_alarm", "alarm" => alarm.to_string()).set(u8::from(is_raised));
+}
+
+fn log_change(alarm: AlarmKind, is_raised: bool, detail: Option<&str>) {
+    let change = if is_raised { "started" } else { "ended" };
+    tracing::warn!(%alarm, detail, "an alarm has {change}");
+}
+
 /// Memory of this process in bytes.
 fn memory() -> io::Result<u64> {
     let status = fs::read_to_string("/proc/self/status")?;
@@ -137,6 +155,29 @@ impl Monitor {
         self.status.borrow().clone()
     }
 
+    pub(crate) fn alarms(&self) -> Vec<Alarm> {
+        [self.status().alarms.clone(), self.of_voters()].concat()
+    }
+
+    pub(crate) fn problems(&self) -> Vec<ShopProblem> {
+        self.status().problems(&self.of_voters())
+    }
+
+    /// Apart from [`Self::check`], which waits for the disk.
+    fn of_voters(&self) -> Vec<Alarm> {
+        let troubles = self.node.troubles();
+        let view = self.node.view();
+        let alarms = view.members.iter().filter_map(|member| {
+            let trouble = troubles.get(&member.id)?;
+            Some(Alarm {
+                alarm: trouble.alarm(),
+                node_id: member.id,
+                detail: format!("node {} in {} {trouble}", member.id, member.region),
+            })
+        });
+        alarms.collect()
+    }
+
     fn check(&self) -> io::Result<()> {
         let free = free_bytes(&self.data_dir)?;
         let data = bytes_below(&self.data_dir)?;
@@ -160,7 +201,7 @@ impl Monitor {
             .node
             .skewed_clocks()
             .iter()
-            .map(|(id, ms)| format!("that of node {id} is {ms:.0} ms ahead"))
+            .map(|(id, ms)| format!("that of node {id} is {ms} ms ahead"))
             .collect();
         let snapshot_error = self
             .node
@@ -174,6 +215,8 @@ impl Monitor {
             let is_restored = inventory.settings().restored_at.is_some();
             (is_restored, inventory.kept_memos.bytes())
         };
+        let ledger_clock = self.node.shared.read().inventory.clock();
+        let ledger_ahead_ms = ledger_clock.0.saturating_sub(self.node.agreed_time().0);
         metrics::gauge!("inventory_kept_memo_bytes").set(kept_bytes as f64);
         let found = [
             (
@@ -205,13 +248,21 @@ impl Monitor {
                 (!clocks.is_empty())
                     .then(|| format!("compared with this node's clock, {}", clocks.join(", "))),
             ),
+            (
+                AlarmKind::LedgerClockAhead,
+                (ledger_ahead_ms > MAX_LEDGER_AHEAD_MS).then(|| {
+                    format!(
+                        "the ledger's clock is {} s ahead, and stands still for that long",
+                        ledger_ahead_ms / 1_000
+                    )
+                }),
+            ),
         ];
         let mut alarms = Vec::new();
         for (alarm, detail) in found {
-            metrics::gauge!("inventory_alarm", "alarm" => alarm.to_string())
-                .set(if detail.is_some() { 1.0 } else { 0.0 });
+            set_gauge(alarm, detail.is_some());
             if detail.is_some() != before.has(alarm) {
-                tracing::warn!(%alarm, detail, "an alarm has {}", if detail.is_some() { "started" } else { "ended" });
+                log_change(alarm, detail.is_some(), detail.as_deref());
             }
             alarms.extend(detail.map(|detail| Alarm {
                 alarm,
@@ -247,6 +298,31 @@ impl Monitor {
 
     /// Never returns.
     pub(crate) async fn run(self: Arc<Self>) {
+        tokio::join!(self.check_resources(), self.publish_voters());
+    }
+
+    async fn publish_voters(&self) {
+        let mut before: Vec<Alarm> = Vec::new();
+        loop {
+            let found = self.of_voters();
+            for alarm in before.iter().chain(&found) {
+                let is_same = |other: &Alarm| other.node_id == alarm.node_id;
+                let is_raised = found.iter().any(is_same);
+                metrics::gauge!("inventory_node_unhealthy", "node" => alarm.node_id.to_string())
+                    .set(u8::from(is_raised));
+                if is_raised != before.iter().any(is_same) {
+                    log_change(alarm.alarm, is_raised, Some(&alarm.detail));
+                }
+            }
+            for kind in AlarmKind::OF_VOTERS {
+                set_gauge(kind, found.iter().any(|alarm| alarm.alarm == kind));
+            }
+            before = found;
+            tokio::time::sleep(CHECK_INTERVAL).await;
+        }
+    }
+
+    async fn check_resources(self: &Arc<Self>) {
         loop {
             let monitor = self.clone();
             let checked = tokio::task::spawn_blocking(move || monitor.check()).await;
@@ -288,6 +364,8 @@ mod tests {
             (AlarmKind::NoMemory, Some(("disk-full", true))),
             (AlarmKind::SnapshotFailed, Some(("disk-full", false))),
             (AlarmKind::ClockSkew, Some(("clock-skew", false))),
+            (AlarmKind::LedgerClockAhead, Some(("clock-skew", false))),
+            (AlarmKind::Unhealthy, Some(("unhealthy-node", false))),
             (AlarmKind::Restored, None),
         ] {
             let status = Status {
@@ -298,7 +376,7 @@ mod tests {
                 }],
                 ..Status::default()
             };
-            let problems = status.problems().into_iter();
+            let problems = status.problems(&[]).into_iter();
             let found = Vec::from_iter(problems.map(|one| (one.runbook, one.stops_sales)));
             let expected =
                 expected.map(|(page, stops)| (format!("docs/runbooks/{page}.md"), stops));
@@ -314,7 +392,7 @@ mod tests {
                 warning: Some("little memory".to_owned()),
                 ..Status::default()
             };
-            let problems = status.problems();
+            let problems = status.problems(&[]);
             assert_eq!(problems.len(), 1);
             assert_eq!(problems[0].code, code);
             assert_eq!(problems[0].stops_sales, is_full);

@@ -83,7 +83,7 @@ impl Link {
         let report = Report {
             clock: LogTime(clock),
             command_set: COMMAND_SET,
-            is_full: false,
+            condition: Default::default(),
         };
         let reports = &self.links.contacts.reports;
         reports.record(self.target, report, asked);
@@ -190,10 +190,9 @@ impl RaftNetworkV2<TypeConfig> for Link {
         Box::pin(async move {
             let requests = begun(input).await;
             let answers: BoxStream<'s, _> = if link.is_for_heartbeats {
-                // As in production, a heartbeat has one interval.
                 let sent = link.heartbeat(requests, option.soft_ttl());
-                let answer = timeout(option.hard_ttl(), sent).await;
-                stream::iter(answer.ok().flatten()).boxed()
+                let contact = &self.links.contacts.quorum;
+                stream::iter(contact.heartbeat(self.target, &option, sent).await).boxed()
             } else {
                 link.append(requests, option.soft_ttl()).await?
             };

@@ -31,6 +31,8 @@ pub(crate) struct Node {
     pub(crate) http: Client,
     pub(crate) raft: String,
     pub(crate) admin: String,
+    /// More arguments for this node.
+    pub(crate) arguments: Vec<String>,
     data: PathBuf,
     /// A disk that can lose unsynced data.
     pub(crate) disk: Option<DiskFaults>,
@@ -102,6 +104,7 @@ impl Cluster {
                 client,
                 raft: next(),
                 admin: next(),
+                arguments: Vec::new(),
                 data,
                 disk,
                 process: None,
@@ -127,7 +130,7 @@ impl Cluster {
 
     /// All nodes start as candidates of one term. In openraft, a higher id then replaces a leader
     /// that has just won, so only a leader that every node follows stays.
-    async fn first_election_ends(&self) {
+    pub(crate) async fn first_election_ends(&self) {
         eventually("all nodes to follow one leader", async || {
             let mut leaders = Vec::new();
             for at in 0..self.nodes.len() {
@@ -183,6 +186,7 @@ impl Cluster {
             ])
             .args(security(self.identities.as_ref().map(|of| &of.nodes[at])))
             .args(&self.arguments)
+            .args(&node.arguments)
             .stdout(Stdio::from(log))
             .stderr(Stdio::from(errors))
             .spawn();

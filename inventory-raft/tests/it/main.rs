@@ -9,6 +9,7 @@ mod cluster;
 mod durability;
 mod failover;
 mod golden;
+mod gray_failures;
 mod handshakes;
 mod identities;
 mod large_entries;

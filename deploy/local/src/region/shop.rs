@@ -4,7 +4,9 @@ use std::{env, process::Command, time::UNIX_EPOCH};
 
 use anyhow::Context;
 use deploy_api::{ProcessKind, Topology, installation::installed};
-use inventory_api::{Accepted, AdminClient, AdminError, Placement, paths::admin};
+use inventory_api::{
+    Accepted, AdminClient, AdminError, AlarmKind, Alarms, Placement, paths::admin,
+};
 use local_servers::readiness;
 use serde::Serialize;
 use storefront_tls::{
@@ -82,7 +84,10 @@ impl Shop {
             Some(_) => problems(&state.placement.reports, &others, now_s),
             None => vec![ShopProblem::no_leader("the inventory has no leader")],
         };
-        found.extend(state.failover_problems());
+        // The leader tells every `orders` about an unhealthy node, which is no problem of their regions.
+        let of_failover = state.failover_problems();
+        found.retain(|reported| of_failover.iter().all(|own| own.code != reported.code));
+        found.extend(of_failover);
         found
     }
 
@@ -100,17 +105,28 @@ impl Shop {
 
     async fn read(&self) -> anyhow::Result<State> {
         let view = self.inventory.settled_view().await?;
+        let alarms = match &view.leader {
+            Some(leader) => self
+                .inventory
+                .get::<Alarms>(&leader.address, admin::ALARMS)
+                .await
+                .ok(),
+            None => None,
+        };
         let mut nodes = Vec::new();
         for member in &view.members {
             let own = self.inventory.view_of(&member.address).await;
-            let is_healthy = own.is_ok_and(|own| {
+            let follows = own.is_ok_and(|own| {
                 own.leader.is_some()
                     && own.term >= view.term
                     && own.applied_index + MAX_LAG >= view.applied_index
             });
+            let mut alarms = alarms.iter().flat_map(|all| &all.items);
+            let alarm = alarms.find(|of| of.alarm.is_about_voter() && of.node_id == member.id);
             nodes.push(Node {
                 member: member.clone(),
-                is_healthy,
+                is_healthy: follows && alarm.is_none_or(|of| of.alarm != AlarmKind::Unhealthy),
+                alarm: alarm.map(|of| of.detail.clone()),
             });
         }
         let placement = match &view.leader {

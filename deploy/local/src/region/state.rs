@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use anyhow::{Context, bail, ensure};
-use inventory_api::{Member, MemberRole, Placement};
+use inventory_api::{Member, MemberRole, Placement, node_problem};
 use storefront_tls::failover::{Overview, ShopProblem, Standby, problems};
 
 use super::failover::Failover;
@@ -11,8 +11,10 @@ use super::failover::Failover;
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) member: Member,
-    /// It responds, follows the current leader, and has almost the whole log.
+    /// It responds, follows the current leader, has almost the whole log, and makes progress.
     pub(crate) is_healthy: bool,
+    /// What the leader finds wrong with it. A healthy node may still be unfit to lead.
+    pub(crate) alarm: Option<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -127,12 +129,11 @@ impl State {
     /// What keeps the shop from surviving the loss of a region, although it was set up to.
     pub(crate) fn failover_problems(&self) -> Vec<ShopProblem> {
         let mut problems = Vec::new();
-        for node in self.nodes.iter().filter(|node| !node.is_healthy) {
+        for node in &self.nodes {
             let Member { id, region, .. } = &node.member;
-            let code = format!("inventory_node:{id}");
-            let effect = "the inventory has less redundancy";
-            let detail = format!("node {id} in {region} does not respond, or lags");
-            problems.push(ShopProblem::new(&code, effect, detail, "no-leader"));
+            let lags = || format!("node {id} in {region} does not respond, or lags");
+            let detail = node.alarm.clone().or_else(|| (!node.is_healthy).then(lags));
+            problems.extend(detail.map(|detail| node_problem(*id, &detail)));
         }
         let Some(failover) = &self.failover else {
             return problems;
@@ -270,6 +271,7 @@ mod tests {
                 role: MemberRole::Voter,
             },
             is_healthy: true,
+            alarm: None,
         };
         State {
             nodes: [(1, "eu"), (2, "us"), (3, "ap")].map(node).into(),
@@ -337,6 +339,15 @@ mod tests {
         let codes = Vec::from_iter(state.unreported(all, 0).into_iter().map(|one| one.code));
         let expected = ["inventory_node:3", "etcd", "patroni_paused", "no_standby"];
         assert_eq!(codes, expected);
+    }
+
+    #[test]
+    fn a_node_that_is_unfit_to_lead_is_a_problem_and_still_counts_for_the_quorum() {
+        let mut state = state();
+        state.nodes[1].alarm = Some("node 2 in us lacks disk space or memory".to_owned());
+        let problems = state.failover_problems();
+        assert_eq!(Some(&problems[0].detail), state.nodes[1].alarm.as_ref());
+        assert!(state.check_quorum_without("eu").is_ok());
     }
 
     #[test]

@@ -128,13 +128,13 @@ async fn status(State(api): State<Arc<Api>>) -> Json<NodeStatus> {
         purged_index: progress.purged,
         data_bytes: monitor.data,
         free_bytes: monitor.free_disk,
-        alarms: monitor.alarms.clone(),
+        alarms: api.monitor.alarms(),
     })
 }
 
 async fn alarms(State(api): State<Arc<Api>>) -> Json<Alarms> {
     Json(Alarms {
-        items: api.monitor.status().alarms.clone(),
+        items: api.monitor.alarms(),
     })
 }
 

@@ -26,7 +26,7 @@ pub(super) async fn placement(State(api): State<Arc<Api>>) -> Answer {
         term: view.term,
         leader_region: Some(api.region.clone()),
     };
-    let status = LeaderStatus::new(placement, api.monitor.status().problems());
+    let status = LeaderStatus::new(placement, api.monitor.problems());
     Ok(error::found(status, &view))
 }
 
