@@ -52,13 +52,15 @@ struct Drill {
     began_at: String,
     invalid: Option<String>,
     aborted: Option<String>,
-    rpo_ops: u64,
+    /// `None` if unknown.
+    rpo_ops: Option<u64>,
     checks: Vec<Check>,
     recovery: Option<Recovery>,
 }
 
 #[derive(Debug, Deserialize, Serialize)]
 struct Check {
+    check: String,
     outcome: String,
 }
 
@@ -171,7 +173,11 @@ fn latest(folder: &Path) -> Vec<Drill> {
     runs.sort_unstable_by_key(|(at, _)| Reverse(*at));
     let read = |(_, run): (_, PathBuf)| {
         let drill: Drill = serde_json::from_slice(&fs::read(run.join("run.json")).ok()?).ok()?;
+        // The files of earlier releases have a zero for what they did not check.
+        let is_proof = |of: &Check| of.check == "no_lost_ack" && of.outcome == "pass";
+        let has_lost_none = drill.checks.iter().any(is_proof);
         Some(Drill {
+            rpo_ops: drill.rpo_ops.filter(|lost| *lost > 0 || has_lost_none),
             folder: run.file_name()?.to_str()?.to_owned(),
             ..drill
         })
@@ -188,5 +194,25 @@ mod tests {
         let metrics = "# TYPE edge_checkouts_total counter\nedge_checkouts_total{status=\"201\"} 1990\n\
             edge_checkouts_total{status=\"409\"} 8\nedge_checkouts_total{status=\"503\"} 2\nedge_places 9\n";
         assert_eq!(checkouts(metrics), (2_000, 2));
+    }
+
+    #[test]
+    fn a_drill_has_lost_no_order_only_if_its_check_says_so() {
+        for (outcome, recorded, shown) in [
+            ("pass", json!(0), json!(0)),
+            ("fail", json!(2), json!(2)),
+            ("undecided", json!(0), Value::Null),
+            ("undecided", Value::Null, Value::Null),
+        ] {
+            let checks = json!([
+                {"check": "no_oversell", "outcome": "pass"},
+                {"check": "no_lost_ack", "outcome": outcome},
+            ]);
+            let run = json!({"name": "x", "began_at": "", "rpo_ops": recorded, "checks": checks});
+            let runs = tempfile::tempdir().unwrap();
+            fs::create_dir(runs.path().join("x")).unwrap();
+            fs::write(runs.path().join("x/run.json"), run.to_string()).unwrap();
+            assert_eq!(json!(latest(runs.path())[0])["rpo_ops"], shown, "{run}");
+        }
     }
 }

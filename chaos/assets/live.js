@@ -8,6 +8,8 @@ const BARS = 60;
 // The figures below a chart are the mean of this many bars.
 const MEAN_OF = 5;
 const OUTCOMES = { recorded: "201", accepted: "202", other: "4xx", failed: "5xx" };
+// By the exit codes of `chaos`.
+const RESULTS = { 0: "done", 5: "invalid", 6: "aborted" };
 const HEALTH = {
   sells: "selling",
   drained: "drained",
@@ -57,12 +59,13 @@ function cards(template, keys) {
   });
 }
 
-function drawTiles({ leader, term, primary, waiting_orders: waiting, faults, problems }) {
+function drawTiles({ leader, term, is_leader_known, primary, waiting_orders: waiting, faults, problems }) {
   const tile = (id, text, isBad) => {
     write(byId(id), text);
     byId(id).classList.toggle("bad", isBad);
   };
-  tile("leader", leader ? `${leader}, term ${term}` : "none", !leader);
+  const noLeader = is_leader_known ? "none" : "unknown";
+  tile("leader", leader ? `${leader}, term ${term}` : noLeader, !leader);
   tile("primary", primary ?? "unreachable", !primary);
   tile("waiting", waiting ? `${waiting.count}${waiting.has_more ? "+" : ""}` : "unknown", waiting?.count > 0);
   tile("faults", faults.join("\n") || "none", faults.length > 0);
@@ -115,8 +118,10 @@ function record({ name, checkouts }, at) {
   const history = histories.get(name) ?? { bars: [] };
   histories.set(name, history);
   if (at === history.at) return;
-  const bar = { recorded: 0, accepted: 0, other: 0, failed: 0 };
-  for (const [status, count] of Object.entries((history.checkouts && checkouts) ?? {})) {
+  const counters = history.checkouts && checkouts;
+  // A rate needs two readings. Without them, the bar has no outcomes.
+  const bar = counters ? { recorded: 0, accepted: 0, other: 0, failed: 0 } : {};
+  for (const [status, count] of Object.entries(counters ?? {})) {
     // The counters of a restarted edge begin at zero.
     const added = Math.max(0, count - (history.checkouts[status] ?? 0));
     bar[outcome(Number(status))] += (added * 1000) / (at - history.at);
@@ -128,9 +133,12 @@ function record({ name, checkouts }, at) {
 function facts(shop, region) {
   const { standby, round_trip_ms, stopped, health } = region;
   if (health === "down") return "All processes are stopped";
+  // PostgreSQL measures no time for an idle standby that has replayed everything.
+  const lag_ms = standby?.lag_ms ?? (standby?.lag_bytes === 0 ? 0 : null);
+  const lag = lag_ms === null ? "lag unknown" : `${lag_ms} ms behind`;
   const all = [
     ...roles(shop, region),
-    standby && `${standby.is_synchronous ? "synchronous" : "asynchronous"}, ${standby.lag_ms ?? 0} ms behind`,
+    standby && `${standby.is_synchronous ? "synchronous" : "asynchronous"}, ${lag}`,
     round_trip_ms !== null && `${round_trip_ms} ms to the primary`,
     round_trip_ms === null && health !== "voter_only" && "primary unreachable",
     stopped.length > 0 && `stopped: ${stopped.join(", ")}`,
@@ -149,8 +157,9 @@ function drawChart(card, bars, highest) {
   card.querySelector(".chart").replaceChildren(...rects);
   const recent = bars.slice(-MEAN_OF);
   for (const [name, label] of Object.entries(OUTCOMES)) {
-    const mean = sum(recent.map((bar) => bar[name])) / recent.length;
-    write(card.querySelector(`.rates .${name}`), `${label}: ${mean.toFixed(1)}`);
+    const rates = recent.filter((bar) => name in bar).map((bar) => bar[name]);
+    const mean = sum(rates) / rates.length;
+    write(card.querySelector(`.rates .${name}`), `${label}: ${Number.isNaN(mean) ? "unknown" : mean.toFixed(1)}`);
   }
 }
 
@@ -174,10 +183,10 @@ function drawControls({ drills, tasks }) {
   const newest = tasks.toReversed();
   const keys = newest.map(({ id }) => String(id));
   for (const [nth, card] of cards("task", keys).entries()) {
-    const { title, output, succeeded } = newest[nth];
+    const { title, output, succeeded, exit_code } = newest[nth];
     const result = card.querySelector(".result");
     if (result.textContent === "running" && succeeded === false) card.scrollIntoView({ block: "nearest" });
-    write(result, { null: "running", true: "done", false: "failed" }[succeeded]);
+    write(result, succeeded === null ? "running" : (RESULTS[exit_code] ?? "failed"));
     write(card.querySelector("code"), title);
     write(card.querySelector("pre"), output.join(""));
     card.querySelector("button").hidden = succeeded !== null;

@@ -6,6 +6,7 @@ mod checkout_success;
 mod confirmations;
 mod conservation;
 mod difference;
+mod elections;
 mod event_feed;
 mod exactly_once;
 mod linearizable;
@@ -45,3 +46,24 @@ pub use stale::{BOUNDED_STALENESS, bounded_staleness};
 pub const MONEY: &str = "money";
 pub const LIMITS: &str = "limits";
 pub const RESTOCKS: &str = "restocks";
+
+/// Every run is judged by these, whatever its experiment lists: no fault and no overload excuses a
+/// violation.
+pub(crate) const SAFETY: [&str; 11] = [
+    NO_OVERSELL,
+    NO_LOST_ACK,
+    CONSERVATION,
+    EXACTLY_ONCE,
+    LINEARIZABLE,
+    AS_CONFIRMED,
+    ONE_ORDER,
+    MONEY,
+    LIMITS,
+    RESTOCKS,
+    SHELF,
+];
+
+/// `sold_out` is one too, but only a flash sale has it.
+pub(crate) fn is_safety(check: &str) -> bool {
+    SAFETY.contains(&check) || check == SOLD_OUT
+}

@@ -3,6 +3,7 @@
 
 pub mod audit;
 pub mod check;
+mod claims;
 mod cli;
 pub mod deployment;
 pub mod drill;

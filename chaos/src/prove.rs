@@ -65,7 +65,7 @@ impl Default for Expected {
 pub struct Proof {
     pub checks: Vec<Verdict>,
     pub recovery: Recovery,
-    pub rpo_ops: u64,
+    pub rpo_ops: Option<u64>,
 }
 
 /// `run` must have the faults, leaders, replicas, samples and the begin of the steady state, and
@@ -77,7 +77,6 @@ pub fn prove(evidence: &Evidence<'_>, run: &Run, expected: &Expected) -> Proof {
         totals,
     } = *evidence;
     let (no_lost_ack, rpo_ops) = no_lost_ack(history, shop);
-    let ended_early = run.aborted.is_some() || run.invalid.is_some();
     let samples = &run.samples;
     let faults = &run.faults;
     let leader_terms = &run.leader_terms;
@@ -89,7 +88,7 @@ pub fn prove(evidence: &Evidence<'_>, run: &Run, expected: &Expected) -> Proof {
         leader_terms,
         replicas,
         steady_ms: run.steady_ms,
-        ended_early,
+        ended_early: run.is_incomplete(),
     };
     let (in_time, recovery) = recovered(&seen, expected.in_time);
     let checks = vec![

@@ -3,13 +3,14 @@
 mod chart;
 mod diff;
 pub(crate) mod downtime;
-mod figures;
+pub(crate) mod figure;
+mod headlines;
 mod html;
 mod junit;
 mod regions;
 mod story;
 
-pub use diff::{Change, diff};
+pub use diff::{Change, diff, incomparable};
 pub use html::html;
 pub(crate) use html::html_with;
 pub use junit::junit;

@@ -8,7 +8,7 @@ use std::{
 use deploy_api::Topology;
 use serde::{Deserialize, Serialize};
 
-use crate::verdict::{Outcome, Verdict};
+use crate::verdict::Verdict;
 
 /// All times are milliseconds since the run began.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -45,11 +45,13 @@ pub struct Run {
     /// Only for a shuffled schedule.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub downtime: Vec<Downtime>,
-    /// Acknowledged operations that were lost.
+    /// Acknowledged operations that were lost. `None`: the run did not look up all of them.
     #[serde(default)]
-    pub rpo_ops: u64,
+    pub rpo_ops: Option<u64>,
     #[serde(default)]
     pub checks: Vec<Verdict>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub waived: Vec<Waiver>,
     /// Why the run proves nothing, whatever the checks say. For example, a fault had no effect.
     #[serde(default)]
     pub invalid: Option<String>,
@@ -59,6 +61,21 @@ pub struct Run {
     /// The text of the experiment file, to repeat the run.
     #[serde(default)]
     pub experiment: Option<String>,
+}
+
+/// A check that does not count for the grade.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Waiver {
+    pub why: String,
+    pub verdict: Verdict,
+}
+
+impl Waiver {
+    /// Why the check does not count, and what it found.
+    pub(crate) fn summary(&self) -> String {
+        format!("{}; {}", self.why, self.verdict.summary)
+    }
 }
 
 /// The responses to one kind of request, in one region and second.
@@ -112,6 +129,11 @@ impl Fault {
         format!("{} {}", self.name, self.short_target())
             .trim()
             .to_owned()
+    }
+
+    /// The names of its processes.
+    pub(crate) fn targets(&self) -> impl Iterator<Item = &str> {
+        self.target.split(", ")
     }
 
     pub(crate) fn short_target(&self) -> String {
@@ -190,41 +212,13 @@ pub struct Recovered {
     /// The p99 latency of a second is at most 1.2 times that before the fault.
     pub normal_latency_ms: Option<u64>,
     /// PostgreSQL has all orders that were accepted during the fault. 0: none waited longer than
-    /// usual. `None`: not before the run ended.
+    /// usual. `None`: not before the run ended, or not looked up.
     #[serde(default)]
     pub backlog_ms: Option<u64>,
     /// All inventory nodes are in sync. 0: none fell behind. `None`: not before the run ended, or
     /// not measured.
     #[serde(default)]
     pub in_sync_ms: Option<u64>,
-}
-
-impl Recovered {
-    /// True if the fault affected the leader.
-    pub fn misses_leader(&self) -> bool {
-        self.detected_ms.is_some() || self.elected_ms.is_some()
-    }
-
-    /// In their usual order.
-    pub fn phases(&self) -> [Option<u64>; 6] {
-        let Self {
-            detected_ms,
-            elected_ms,
-            rto_ms,
-            normal_latency_ms,
-            backlog_ms,
-            in_sync_ms,
-            ..
-        } = *self;
-        [
-            detected_ms,
-            elected_ms,
-            rto_ms,
-            normal_latency_ms,
-            backlog_ms,
-            in_sync_ms,
-        ]
-    }
 }
 
 /// A time without a successful checkout.
@@ -251,9 +245,10 @@ pub struct Downtime {
     pub faults: u64,
     /// The region whose shoppers waited longest, at any edge.
     pub region: String,
-    pub region_ms: u64,
+    /// `None`: no shopper came during one of the faults. The same holds for `shop_ms`.
+    pub region_ms: Option<u64>,
     /// No shopper of any region got a response.
-    pub shop_ms: u64,
+    pub shop_ms: Option<u64>,
 }
 
 /// The verdict of a run.
@@ -287,24 +282,14 @@ impl Run {
             path: path.to_owned(),
             source,
         })?;
-        serde_json::from_slice(&text).map_err(|source| RunError::Malformed {
-            path: path.to_owned(),
-            source,
-        })
-    }
-
-    /// A violation always means `Fail`. A run without any proof never passes.
-    pub fn grade(&self) -> Grade {
-        let any = |outcome| self.checks.iter().any(|check| check.outcome == outcome);
-        if any(Outcome::Fail) {
-            Grade::Fail
-        } else if self.aborted.is_some() {
-            Grade::Aborted
-        } else if self.invalid.is_some() || any(Outcome::Undecided) || !any(Outcome::Pass) {
-            Grade::Invalid
-        } else {
-            Grade::Pass
-        }
+        let mut run: Self =
+            serde_json::from_slice(&text).map_err(|source| RunError::Malformed {
+                path: path.to_owned(),
+                source,
+            })?;
+        // The files of earlier releases have a zero for what they did not check.
+        run.limit_claims();
+        Ok(run)
     }
 
     /// The used part of the error budget in percent. `None`: there was no checkout.
@@ -370,33 +355,6 @@ pub fn versions() -> BTreeMap<String, String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn a_run_passes_only_with_proof() {
-        let verdict = |outcome| Verdict::new("x", outcome, String::new(), Vec::new());
-        let graded = |outcomes: &[Outcome], invalid: Option<&str>| {
-            let checks = outcomes.iter().map(|outcome| verdict(*outcome)).collect();
-            Run {
-                checks,
-                invalid: invalid.map(str::to_owned),
-                ..Run::default()
-            }
-            .grade()
-        };
-        use Outcome::{Fail, Pass, Skipped, Undecided};
-        assert_eq!(graded(&[Pass, Skipped], None), Grade::Pass);
-        assert_eq!(graded(&[Pass], Some("no effect")), Grade::Invalid);
-        assert_eq!(graded(&[Pass, Undecided], None), Grade::Invalid);
-        assert_eq!(graded(&[Skipped], None), Grade::Invalid);
-        assert_eq!(graded(&[Pass, Fail], Some("no effect")), Grade::Fail);
-        let aborted = |outcome| Run {
-            aborted: Some("operator".to_owned()),
-            checks: vec![verdict(outcome)],
-            ..Run::default()
-        };
-        assert_eq!(aborted(Pass).grade(), Grade::Aborted);
-        assert_eq!(aborted(Fail).grade(), Grade::Fail);
-    }
 
     #[test]
     fn the_error_budget_is_the_allowed_share_of_errors() {

@@ -10,8 +10,9 @@ use crate::verdict::{Outcome, Verdict, Violation};
 
 pub const NO_LOST_ACK: &str = "no_lost_ack";
 
-/// Returns the verdict and the number of lost operations, which is the RPO.
-pub fn no_lost_ack(history: &[Operation], shop: &[ShopLine]) -> (Verdict, u64) {
+/// Returns the verdict and the number of lost operations, which is the RPO. That is known only if the
+/// run has looked up every operation.
+pub fn no_lost_ack(history: &[Operation], shop: &[ShopLine]) -> (Verdict, Option<u64>) {
     let mut tally = Tally::default();
     sold(history, &mut tally);
     ordered(shop, &mut tally);
@@ -24,7 +25,7 @@ pub fn no_lost_ack(history: &[Operation], shop: &[ShopLine]) -> (Verdict, u64) {
     if acknowledged == 0 {
         return (
             Verdict::skipped(NO_LOST_ACK, "no purchase or order was acknowledged"),
-            0,
+            None,
         );
     }
     let summary = match (lost, unseen) {
@@ -32,7 +33,10 @@ pub fn no_lost_ack(history: &[Operation], shop: &[ShopLine]) -> (Verdict, u64) {
         (0, _) => format!(
             "the run did not look up {unseen} of {acknowledged} acknowledged purchases and orders"
         ),
-        _ => format!("{lost} of {acknowledged} acknowledged purchases and orders are lost"),
+        (_, 0) => format!("{lost} of {acknowledged} acknowledged purchases and orders are lost"),
+        _ => format!(
+            "{lost} of {acknowledged} acknowledged purchases and orders are lost, and the run did not look up {unseen}"
+        ),
     };
     let outcome = if unseen == 0 {
         Outcome::Pass
@@ -41,7 +45,7 @@ pub fn no_lost_ack(history: &[Operation], shop: &[ShopLine]) -> (Verdict, u64) {
     };
     (
         Verdict::new(NO_LOST_ACK, outcome, summary, violations),
-        lost,
+        (unseen == 0).then_some(lost),
     )
 }
 
@@ -193,7 +197,7 @@ mod tests {
             &[],
         );
         assert_eq!(verdict.outcome, Outcome::Fail);
-        assert_eq!(lost, 1);
+        assert_eq!(lost, Some(1));
         assert_eq!(verdict.violations[0].operations.len(), 2);
         assert_eq!(no_lost_ack(&[], &[]).0.outcome, Outcome::Skipped);
     }
@@ -220,7 +224,7 @@ mod tests {
         ] {
             let (verdict, lost) = no_lost_ack(&[], &shop(inventory, recorded));
             assert_eq!(verdict.outcome, Outcome::Fail);
-            assert_eq!(lost, 1);
+            assert_eq!(lost, Some(1));
             assert!(
                 verdict.violations[0].what.contains(what)
                     && verdict.violations[0].operations[0].contains("key k")

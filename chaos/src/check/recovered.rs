@@ -2,7 +2,10 @@
 
 use std::{collections::BTreeMap, ops::Range};
 
-use super::recovery_phases;
+use super::{
+    elections::{self, Election},
+    recovery_phases,
+};
 use crate::{
     history::{Checkout, Out, ShopLine},
     run::{Downtime, Fault, LeaderTerm, Outage, Recovered, Recovery, Replicas, Sample},
@@ -60,7 +63,7 @@ pub fn recovered(seen: &Observed<'_>, expected: RecoveryLimits) -> (Verdict, Rec
     let all = times(seen, |_| "").remove("").unwrap_or_default();
     let waits = recovery_phases::unusual(recovery_phases::waits(seen.shop), seen.faults);
     let steady_ppm = expected.steady_ppm.unwrap_or(DEFAULT_STEADY_PPM);
-    let after = |fault: &Fault| {
+    let after = |(fault, election): (&Fault, Election)| {
         // A lost region has recovered when another region serves its shoppers.
         let lost = fault
             .without
@@ -73,12 +76,18 @@ pub fn recovered(seen: &Observed<'_>, expected: RecoveryLimits) -> (Verdict, Rec
             .map(|times| rto((fault, next_ms), seen.faults, times, (asked_ms, steady_ppm)));
         let rto_ms = rtos.max_by_key(|rto| rto.unwrap_or(u64::MAX)).flatten();
         Recovered {
-            backlog_ms: recovery_phases::backlog(fault, &waits),
+            fault: fault.label(),
+            detected_ms: election.detected_ms,
+            elected_ms: election.elected_ms,
             rto_ms,
-            ..after(fault, seen)
+            normal_latency_ms: normal_latency(fault, seen)
+                .map(|second| (second * 1_000).saturating_sub(fault.from_ms)),
+            backlog_ms: recovery_phases::backlog(fault, &waits),
+            in_sync_ms: recovery_phases::in_sync(fault, seen.replicas),
         }
     };
-    let faults = seen.faults.iter().map(after).collect();
+    let elections = elections::of_faults(seen.faults, seen.leader_terms);
+    let faults = seen.faults.iter().zip(elections).map(after).collect();
     let recovery = Recovery {
         faults,
         outages,
@@ -156,6 +165,9 @@ fn verdict(
         .max_by_key(|rto| rto.unwrap_or(u64::MAX))
     {
         Some(Some(rto)) => format!("recovered within {rto} ms; {longest}"),
+        Some(None) if expected.rto_ms.is_none() => {
+            format!("the experiment has no `rto`, and the run saw no recovery; {longest}")
+        }
         Some(None) => "checkouts did not recover before the end of the run".to_owned(),
         None => longest,
     };
@@ -337,39 +349,6 @@ fn next(fault: &Fault, faults: &[Fault]) -> u64 {
         .unwrap_or(u64::MAX)
 }
 
-fn after(fault: &Fault, seen: &Observed<'_>) -> Recovered {
-    let since = |at_ms: u64| at_ms - fault.from_ms;
-    let later = |leader_term: &&LeaderTerm| leader_term.at_ms >= fault.from_ms;
-    let next_ms = next(fault, seen.faults);
-    let own = |leader_term: &&LeaderTerm| later(leader_term) && leader_term.at_ms < next_ms;
-    let term = seen
-        .leader_terms
-        .iter()
-        .rev()
-        .find(|leader_term| !later(leader_term))
-        .map_or(0, |leader_term| leader_term.term);
-    let detected = seen
-        .leader_terms
-        .iter()
-        .filter(own)
-        .find(|leader_term| leader_term.leader.is_none() || leader_term.term > term);
-    let elected = seen
-        .leader_terms
-        .iter()
-        .filter(own)
-        .find(|leader_term| leader_term.leader.is_some() && leader_term.term > term);
-    Recovered {
-        fault: fault.label(),
-        detected_ms: detected.map(|leader_term| since(leader_term.at_ms)),
-        elected_ms: elected.map(|leader_term| since(leader_term.at_ms)),
-        rto_ms: None,
-        normal_latency_ms: normal_latency(fault, seen)
-            .map(|second| (second * 1_000).saturating_sub(fault.from_ms)),
-        backlog_ms: None,
-        in_sync_ms: recovery_phases::in_sync(fault, seen.replicas),
-    }
-}
-
 /// If an outage begins later than this after the fault, it counts only if it also lasts longer than
 /// this. The limit `max_unavailable` of the drills judges shorter ones, for example when the
 /// processes of a region start again.
@@ -395,14 +374,23 @@ pub(crate) fn downtime(shop: &[ShopLine], faults: &[Fault], kinds: &[String]) ->
         let period = fault.from_ms..next(fault, faults).min(asked_ms);
         let worst = of_kinds.entry(kind.as_str()).or_insert_with(|| Downtime {
             kind: kind.clone(),
+            region_ms: Some(0),
+            shop_ms: Some(0),
             ..Downtime::default()
         });
         worst.faults += 1;
-        worst.shop_ms = worst.shop_ms.max(without_checkouts(&all, &period));
+        let mut checkouts = all.asked.iter();
+        if !checkouts.any(|(first, _, last)| *first < period.end && *last >= period.start) {
+            worst.region_ms = None;
+            worst.shop_ms = None;
+        }
+        worst.shop_ms = worst
+            .shop_ms
+            .map(|ms| ms.max(without_checkouts(&all, &period)));
         for (region, of_home) in &of_homes {
             let region_ms = without_checkouts(of_home, &period);
-            if region_ms > worst.region_ms {
-                worst.region_ms = region_ms;
+            if worst.region_ms.is_some_and(|ms| region_ms > ms) {
+                worst.region_ms = Some(region_ms);
                 worst.region.clone_from(region);
             }
         }

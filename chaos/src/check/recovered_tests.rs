@@ -323,34 +323,58 @@ fn an_aborted_run_fails_only_if_the_limit_had_passed() {
 }
 
 #[test]
-fn elections_after_the_next_fault_do_not_count_for_this_one() {
-    let fault = |from_ms| Fault {
-        from_ms,
-        to_ms: Some(from_ms + 500),
-        ..Fault::default()
-    };
+fn an_election_counts_only_for_a_fault_that_can_have_caused_it() {
     let leader_term = |at_ms, term, leader: Option<&str>| LeaderTerm {
         at_ms,
         term,
         leader: leader.map(str::to_owned),
     };
-    let faults = [fault(2_000), fault(4_000)];
     let leader_terms = [
-        leader_term(0, 3, Some("a")),
-        leader_term(4_100, 3, None),
-        leader_term(4_400, 4, Some("b")),
+        leader_term(500, 3, Some("inventory-eu")),
+        leader_term(10_100, 3, None),
+        leader_term(10_400, 4, Some("inventory-us")),
     ];
-    let recovery = recovered(
-        &seen(&shop((0..8_000).step_by(100)), &faults, &leader_terms),
-        RecoveryLimits::default(),
-    )
-    .1;
-    let clocks: Vec<_> = recovery
-        .faults
-        .iter()
-        .map(|fault| (fault.detected_ms, fault.elected_ms))
-        .collect();
-    assert_eq!(clocks, [(None, None), (Some(100), Some(400))]);
+    let fault = |name: &str, target: &str, from_ms, to_ms| Fault {
+        name: name.to_owned(),
+        target: target.to_owned(),
+        from_ms,
+        to_ms: Some(to_ms),
+        ..Fault::default()
+    };
+    let kill = |target, from_ms| fault("process.kill", target, from_ms, 20_000);
+    let elected = |faults: &[Fault]| {
+        let shop = shop((0..30_000).step_by(100));
+        let seen = seen(&shop, faults, &leader_terms);
+        let found = recovered(&seen, RecoveryLimits::default()).1.faults;
+        Vec::from_iter(found.iter().map(|fault| fault.elected_ms))
+    };
+    let one_way = fault("partition.one-way", "inventory-eu", 4_000, 18_000);
+    let over = fault("process.pause", "inventory-eu", 1_000, 2_000);
+    let halves = fault("partition.halves", "", 9_000, 20_000);
+    for (faults, expected) in [
+        (
+            vec![one_way.clone(), kill("orders-eu", 10_000)],
+            vec![Some(6_400), None],
+        ),
+        (
+            vec![one_way.clone(), kill("inventory-ap", 10_000)],
+            vec![Some(6_400), None],
+        ),
+        (
+            vec![one_way, kill("edge-eu, inventory-eu", 10_000)],
+            vec![None, Some(400)],
+        ),
+        (
+            vec![kill("inventory-ap", 8_000), kill("inventory-us", 9_000)],
+            vec![None, Some(1_400)],
+        ),
+        (vec![kill("inventory-ap", 10_000)], vec![None]),
+        (vec![kill("orders-eu", 0)], vec![None]),
+        (vec![over], vec![None]),
+        (vec![halves], vec![Some(1_400)]),
+    ] {
+        assert_eq!(elected(&faults), expected, "{faults:?}");
+    }
 }
 
 #[test]
@@ -549,8 +573,8 @@ fn downtime_adds_up_long_pauses_and_keeps_the_worst_fault_of_a_kind() {
         kind: kind.to_owned(),
         faults,
         region: "us".to_owned(),
-        region_ms,
-        shop_ms,
+        region_ms: Some(region_ms),
+        shop_ms: Some(shop_ms),
     };
     assert_eq!(
         downtime(&lines, &faults, &kinds),
@@ -559,4 +583,15 @@ fn downtime_adds_up_long_pauses_and_keeps_the_worst_fault_of_a_kind() {
             expected("stop", 1, 700, 100)
         ]
     );
+}
+
+#[test]
+fn downtime_is_unknown_if_no_shopper_came() {
+    let faults = [Fault {
+        from_ms: 5_000,
+        ..Fault::default()
+    }];
+    let found = downtime(&shop([100, 200]), &faults, &["kill".to_owned()]);
+    assert_eq!(found[0].region_ms, None);
+    assert_eq!(found[0].shop_ms, None);
 }

@@ -14,11 +14,11 @@ use serde_json::json;
 
 use super::{ABORTED, INCONCLUSIVE, Output, VIOLATION};
 use crate::{
-    check::{CONSERVATION, Outcome, Verdict},
+    check::{CONSERVATION, Outcome, SAFETY, Verdict},
     experiment::parse,
     history::{read_operations, read_shop},
     prove::{Evidence, Expected, prove},
-    report::{diff, downtime, sentences, verdict, word},
+    report::{diff, downtime, incomparable, sentences, verdict, word},
     run::{Grade, Run},
 };
 
@@ -103,10 +103,19 @@ fn recheck(run: &mut Run, path: &Path) -> anyhow::Result<()> {
     );
     let before = std::mem::take(&mut run.checks);
     run.proved(proof);
-    run.checks = before
-        .into_iter()
-        .map(|verdict| newer(verdict, &run.checks))
-        .collect();
+    let again = std::mem::take(&mut run.checks);
+    run.checks = Vec::from_iter(before.into_iter().map(|verdict| newer(verdict, &again)));
+    for waiver in &mut run.waived {
+        waiver.verdict = newer(waiver.verdict.clone(), &again);
+    }
+    // Earlier releases judged only what an experiment listed.
+    for check in SAFETY {
+        let verdict = newer(Verdict::skipped(check, ""), &again);
+        if run.verdict(check).is_none() && verdict.outcome != Outcome::Skipped {
+            run.checks.push(verdict);
+        }
+    }
+    run.limit_claims();
     Ok(())
 }
 
@@ -120,6 +129,9 @@ fn newer(before: Verdict, again: &[Verdict]) -> Verdict {
 }
 
 fn compare(before: &Run, after: &Run, output: Output) -> anyhow::Result<ExitCode> {
+    if let Some(why) = incomparable(before, after) {
+        eprintln!("warning: {why}. Compare two runs of one experiment to see how the shop changed");
+    }
     let changes = diff(before, after);
     match output {
         Output::Json => println!("{}", serde_json::to_string(&changes)?),
@@ -167,7 +179,7 @@ pub(super) fn result(run: &Run) -> String {
         .load_style(NOTHING)
         .add_row([format!("{}: {}", word(run.grade()), verdict(run))]);
     story.add_rows(sentences(run).into_iter().map(|sentence| [sentence]));
-    let mut tables = checks(&run.checks).to_string();
+    let mut tables = checks(run).to_string();
     if !run.downtime.is_empty() {
         let mut kinds = table();
         kinds
@@ -191,12 +203,12 @@ fn table() -> Table {
     table
 }
 
-fn checks(checks: &[Verdict]) -> Table {
+fn checks(run: &Run) -> Table {
     let mut table = table();
     table
         .load_style(ASCII_FULL_CONDENSED)
         .set_header(["check", "result", "reason"]);
-    for check in checks {
+    for check in &run.checks {
         let word = match check.outcome {
             Outcome::Pass => "pass",
             Outcome::Fail => "FAIL",
@@ -204,6 +216,9 @@ fn checks(checks: &[Verdict]) -> Table {
             Outcome::Skipped => "skipped",
         };
         table.add_row([check.check.as_str(), word, check.summary.as_str()]);
+    }
+    for waiver in &run.waived {
+        table.add_row([waiver.verdict.check.as_str(), "waived", &waiver.summary()]);
     }
     table
 }

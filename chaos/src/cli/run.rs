@@ -27,6 +27,7 @@ use crate::{
     drill::{Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
     experiment::{Experiment, ExperimentError, MAX_SEED, parse, read},
     fault::Injector,
+    report::figure::Figure,
     run::Run,
     site::Site,
 };
@@ -430,7 +431,7 @@ fn print_repeats(runs: &[Run], output: Output, below: &Path) -> anyhow::Result<(
     }
     let mut table = Table::new();
     table.set_header(["number", "median", "worst", "runs without it"]);
-    let show = |value: Option<u64>| value.map_or("-".to_owned(), |value| value.to_string());
+    let show = |value: Option<u64>| Figure::from(value).to_string();
     for of in &numbers {
         table.add_row([
             of.what.clone(),

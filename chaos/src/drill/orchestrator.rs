@@ -93,7 +93,7 @@ pub(super) async fn orchestrate(
             .for_each(|why| (runner.tell)(&Event::Unhealed { why: why.clone() }));
     }
     Orchestrated {
-        faults: runner.close(),
+        faults: runner.close(unhealed.is_none()),
         steady_ms: runner.steady_ms(),
         steady_again,
         probes,

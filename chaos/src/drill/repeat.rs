@@ -3,8 +3,8 @@
 use serde::Serialize;
 
 use crate::{
-    report::word,
-    run::{Outage, Recovered, Run},
+    report::figure::{Figure, RecoveryTimes, longest_outage, rpo, worst},
+    run::{Grade, Outage, Run},
 };
 
 /// One number over all runs.
@@ -12,65 +12,45 @@ use crate::{
 pub struct Repeats {
     pub what: String,
     pub median: Option<u64>,
+    /// `None` if a run should have this number, but has not.
     pub worst: Option<u64>,
     /// Runs without this number, for example because checkouts did not recover.
     pub without: usize,
 }
 
-fn of(what: impl Into<String>, mut values: Vec<Option<u64>>) -> Repeats {
-    values.sort_unstable_by_key(|value| value.unwrap_or(u64::MAX));
-    let known: Vec<u64> = values.iter().copied().flatten().collect();
-    let median = values
-        .get(values.len().saturating_sub(1) / 2)
-        .copied()
-        .flatten();
+fn of(what: impl Into<String>, mut figures: Vec<Figure>) -> Repeats {
+    let without = figures.iter().filter(|of| of.known().is_none()).count();
+    figures.retain(|figure| *figure != Figure::NotApplicable);
+    figures.sort_unstable();
+    let median = figures.get(figures.len().saturating_sub(1) / 2);
     Repeats {
         what: what.into(),
-        median,
-        worst: known.last().copied(),
-        without: values.len() - known.len(),
+        median: median.and_then(|figure| figure.known()),
+        worst: figures.last().and_then(|figure| figure.known()),
+        without,
     }
 }
 
 /// All times are in milliseconds.
 pub fn summary(runs: &[Run]) -> Vec<Repeats> {
-    let worst = |run: &Run, phase: fn(&Recovered) -> Option<u64>| {
-        let faults = &run.recovery.as_ref()?.faults;
-        faults
-            .iter()
-            .map(phase)
-            .collect::<Option<Vec<u64>>>()?
-            .into_iter()
-            .max()
-    };
-    let longest = |run: &Run| {
-        run.recovery
-            .as_ref()?
-            .outages
-            .iter()
-            .map(Outage::length_ms)
-            .max()
-    };
+    let longest = |run: &Run| Figure::from(longest_outage(run).map(Outage::length_ms));
     let each =
-        |phase: fn(&Recovered) -> Option<u64>| runs.iter().map(|run| worst(run, phase)).collect();
+        |phase: fn(&RecoveryTimes) -> Figure| runs.iter().map(|run| worst(run, phase)).collect();
     let mut numbers = vec![
-        of("rto_ms", each(|fault| fault.rto_ms)),
-        of("detected_ms", each(|fault| fault.detected_ms)),
-        of("elected_ms", each(|fault| fault.elected_ms)),
-        of("backlog_ms", each(|fault| fault.backlog_ms)),
-        of("in_sync_ms", each(|fault| fault.in_sync_ms)),
+        of("rto_ms", each(|times| times.rto)),
+        of("detected_ms", each(|times| times.detected)),
+        of("elected_ms", each(|times| times.elected)),
+        of("backlog_ms", each(|times| times.backlog)),
+        of("in_sync_ms", each(|times| times.in_sync)),
         of(
             "longest_without_a_checkout_ms at the edges of a region",
             runs.iter().map(longest).collect(),
         ),
-        of(
-            "rpo_ops",
-            runs.iter().map(|run| Some(run.rpo_ops)).collect(),
-        ),
+        of("rpo_ops", runs.iter().map(rpo).collect()),
         of(
             "not_passed",
             runs.iter()
-                .map(|run| Some(u64::from(word(run.grade()) != "PASS")))
+                .map(|run| Figure::Known(u64::from(run.grade() != Grade::Pass)))
                 .collect(),
         ),
     ];
@@ -90,7 +70,7 @@ pub fn summary(runs: &[Run]) -> Vec<Repeats> {
         };
         numbers.push(of(
             format!("longest_without_a_checkout_ms for shoppers of {region}"),
-            runs.iter().map(length).collect(),
+            runs.iter().map(length).map(Figure::from).collect(),
         ));
     }
     numbers
@@ -99,7 +79,7 @@ pub fn summary(runs: &[Run]) -> Vec<Repeats> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::Recovery;
+    use crate::run::{Fault, Recovered, Recovery};
 
     #[test]
     fn a_run_without_recovery_counts_as_the_worst() {
@@ -114,6 +94,7 @@ mod tests {
                 to_ms: rto_ms.unwrap_or_default(),
             }];
             Run {
+                faults: vec![Fault::default()],
                 recovery: Some(Recovery {
                     faults,
                     shopper_outages,
@@ -131,7 +112,7 @@ mod tests {
         assert_eq!(three.without, 0);
         let lost = rto(&[Some(900), None, None]);
         assert_eq!(lost.median, None);
-        assert_eq!(lost.worst, Some(900));
+        assert_eq!(lost.worst, None);
         assert_eq!(lost.without, 2);
         assert_eq!(rto(&[]).median, None);
         let of_shoppers = summary(&[Some(900), Some(300)].map(run)).pop().unwrap();

@@ -136,13 +136,14 @@ impl<'a> StepRunner<'a> {
         self.steady_ms.get().copied()
     }
 
-    /// Returns all faults, sorted by begin. Active faults get the current time as their end.
-    pub(super) fn close(&self) -> Vec<Fault> {
+    /// Returns all faults, sorted by begin. If all `are_healed`, those without an end get the current
+    /// time.
+    pub(super) fn close(&self, are_healed: bool) -> Vec<Fault> {
         let now_ms = self.now_ms();
         self.with(|faults| {
             faults
                 .iter_mut()
-                .filter(|fault| fault.to_ms.is_none())
+                .filter(|fault| are_healed && fault.to_ms.is_none())
                 .for_each(|fault| fault.to_ms = Some(now_ms));
             faults.sort_by_key(|fault| fault.from_ms);
             faults.clone()

@@ -44,6 +44,8 @@ pub(super) struct Status {
     /// The region of the inventory's leader.
     leader: Option<String>,
     term: u64,
+    /// False if timeouts leave open whether there is a leader.
+    is_leader_known: bool,
     primary: Option<String>,
     /// `None` while the inventory does not respond.
     waiting_orders: Option<Waiting>,
@@ -171,7 +173,8 @@ impl Monitor {
                 .get(&region.name)
                 .and_then(|of| of.round_trip_ms);
         }
-        let (term, leader) = leader::of(&polls).unwrap_or_default();
+        let seen = leader::of(&polls);
+        let (term, leader) = seen.unwrap_or_default();
         let leader = nodes.iter().find(|node| leader == Some(&node.http));
         let (of_processes, of_links) = faults?;
         let faults = of_links.iter().map(|fault| link_fault(topology, fault));
@@ -180,6 +183,7 @@ impl Monitor {
             at_ms,
             leader: leader.map(|node| node.region.clone()),
             term,
+            is_leader_known: seen.is_some(),
             primary: overview.primary,
             waiting_orders: waiting.ok().flatten(),
             problems: problems.iter().map(ToString::to_string).collect(),

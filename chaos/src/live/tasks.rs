@@ -39,6 +39,8 @@ pub(super) struct Task {
     output: VecDeque<String>,
     /// `None` while it runs.
     succeeded: Option<bool>,
+    /// Tells an invalid or aborted drill from one that failed.
+    exit_code: Option<i32>,
     #[serde(skip)]
     stop: CancellationToken,
 }
@@ -113,12 +115,16 @@ impl Tasks {
             injects,
             output: VecDeque::new(),
             succeeded: None,
+            exit_code: None,
             stop: stop.clone(),
         });
         let tasks = self.clone();
         self.running.spawn(async move {
-            let (succeeded, ()) = tokio::join!(finish(child, stop), tasks.record(id, output));
-            tasks.change(id, |task| task.succeeded = Some(succeeded));
+            let (exit_code, ()) = tokio::join!(finish(child, stop), tasks.record(id, output));
+            tasks.change(id, |task| {
+                task.succeeded = Some(exit_code == Some(0));
+                task.exit_code = exit_code;
+            });
         });
         Ok(())
     }
@@ -149,12 +155,12 @@ impl Tasks {
     }
 }
 
-/// Returns whether the command succeeded.
-async fn finish(mut child: Child, stop: CancellationToken) -> bool {
+/// Returns the exit code, unless a signal ended the command.
+async fn finish(mut child: Child, stop: CancellationToken) -> Option<i32> {
     stop.run_until_cancelled(child.wait()).await;
     // A child that has ended has no id.
     if let Some(pid) = child.id().and_then(|id| Pid::from_raw(id.cast_signed())) {
         let _ = kill_process(pid, Signal::INT);
     }
-    child.wait().await.is_ok_and(|status| status.success())
+    child.wait().await.ok()?.code()
 }

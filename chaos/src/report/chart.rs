@@ -8,7 +8,7 @@ use std::{
 use texts::xml::escape;
 
 use super::{
-    figures::checkouts,
+    headlines::checkouts,
     regions::{Regions, Response},
 };
 use crate::run::Run;

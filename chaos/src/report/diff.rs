@@ -1,12 +1,19 @@
 //! Compares two runs.
 
+use std::collections::BTreeSet;
+
 use serde::Serialize;
+use toml::Table;
 
 use super::{
-    figures::{headlines, phases},
+    figure::Figure,
+    headlines::{RTO, headlines, phases},
     story::word,
 };
-use crate::{check::Outcome, run::Run};
+use crate::{
+    check::Outcome,
+    run::{Grade, Run},
+};
 
 /// One difference.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -14,9 +21,33 @@ pub struct Change {
     pub what: String,
     pub before: String,
     pub after: String,
-    /// True if a check or the verdict passed before and does not pass now. Changes of numbers are
-    /// never marked.
+    /// True if a check or the verdict no longer passes or has begun to fail, and for a longer RTO.
     pub is_worse: bool,
+}
+
+/// Why the differences of two runs may not be those of the shop.
+pub fn incomparable(before: &Run, after: &Run) -> Option<String> {
+    if before.name != after.name {
+        return Some(format!(
+            "the runs are of different drills, {} and {}",
+            before.name, after.name
+        ));
+    }
+    let was = conditions(before)?;
+    let is = conditions(after)?;
+    let sections = BTreeSet::from_iter(was.keys().chain(is.keys()).map(String::as_str));
+    let changed = sections
+        .into_iter()
+        .filter(|of| was.get(*of) != is.get(*of));
+    let changed = Vec::from_iter(changed).join(", ");
+    (!changed.is_empty()).then(|| format!("the experiments of the runs differ in: {changed}"))
+}
+
+/// The sections of the experiment, without the one that has its description and its seed.
+fn conditions(run: &Run) -> Option<Table> {
+    let mut file: Table = toml::from_str(run.experiment.as_ref()?).ok()?;
+    file.remove("experiment");
+    Some(file)
 }
 
 /// Returns only differences, the verdict first.
@@ -37,51 +68,39 @@ pub fn diff(before: &Run, after: &Run) -> Vec<Change> {
         "verdict".to_owned(),
         grade(before),
         grade(after),
-        grade(before) == "PASS",
+        before.grade() == Grade::Pass || after.grade() == Grade::Fail,
     );
-    let checks: std::collections::BTreeSet<&String> = before
+    let checks: BTreeSet<&String> = before
         .checks
         .iter()
         .chain(&after.checks)
         .map(|check| &check.check)
         .collect();
     for name in checks {
-        let of = |run: &Run| {
-            run.checks
-                .iter()
-                .find(|check| check.check == *name)
-                .map(|check| check.outcome)
+        let outcome = |run: &Run| run.verdict(name).map(|verdict| verdict.outcome);
+        let text = |run: &Run| match outcome(run) {
+            Some(outcome) => format!("{outcome:?}").to_lowercase(),
+            None if run.waived.iter().any(|of| of.verdict.check == *name) => "waived".to_owned(),
+            None => "missing".to_owned(),
         };
-        let text = |outcome: Option<Outcome>| {
-            outcome.map_or("missing".to_owned(), |outcome| {
-                format!("{outcome:?}").to_lowercase()
-            })
-        };
-        let was = of(before);
-        let is = of(after);
         compare(
             name.clone(),
-            text(was),
-            text(is),
-            was == Some(Outcome::Pass),
+            text(before),
+            text(after),
+            outcome(before) == Some(Outcome::Pass) || outcome(after) == Some(Outcome::Fail),
         );
     }
     for (was, is) in headlines(before).into_iter().zip(headlines(after)) {
         compare(
             was.name.to_owned(),
-            format!("{} {}", was.value, was.unit),
-            format!("{} {}", is.value, is.unit),
-            false,
+            was.value.with_unit(was.unit),
+            is.value.with_unit(is.unit),
+            was.name == RTO && was.value != Figure::NotApplicable && is.value > was.value,
         );
     }
     for was in phases(before) {
         if let Some(is) = phases(after).into_iter().find(|is| is.name == was.name) {
-            compare(
-                format!("p99 {}", was.name),
-                format!("{:.0} ms", was.p99_ms),
-                format!("{:.0} ms", is.p99_ms),
-                false,
-            );
+            compare(format!("p99 {}", was.name), was.p99, is.p99, false);
         }
     }
     compare(

@@ -1,5 +1,6 @@
 //! The table of the time without checkouts, for the terminal and for the page. Pure.
 
+use super::figure::Figure;
 use crate::run::Downtime;
 
 /// 0.01 % of 365 days.
@@ -26,14 +27,19 @@ fn per_year(ms: u64) -> String {
 }
 
 pub(crate) fn row(of: &Downtime) -> [String; 6] {
-    let seconds = |ms: u64| format!("{:.1} s", ms as f64 / 1e3);
+    let cells = |ms: Option<u64>, place: &str| match ms {
+        Some(ms) => [format!("{place}{:.1} s", ms as f64 / 1e3), per_year(ms)],
+        None => [Figure::Unknown; 2].map(|figure| figure.to_string()),
+    };
+    let [region, region_year] = cells(of.region_ms, &format!("{} ", of.region));
+    let [shop, shop_year] = cells(of.shop_ms, "");
     [
         of.kind.clone(),
         of.faults.to_string(),
-        format!("{} {}", of.region, seconds(of.region_ms)),
-        per_year(of.region_ms),
-        seconds(of.shop_ms),
-        per_year(of.shop_ms),
+        region,
+        region_year,
+        shop,
+        shop_year,
     ]
 }
 
@@ -47,8 +53,8 @@ mod tests {
             kind: "process.kill leader".to_owned(),
             faults: 2,
             region: "ap".to_owned(),
-            region_ms: 2_000,
-            shop_ms: 0,
+            region_ms: Some(2_000),
+            shop_ms: Some(0),
         };
         assert_eq!(
             row(&downtime),
@@ -61,5 +67,6 @@ mod tests {
                 "no limit"
             ]
         );
+        assert_eq!(row(&Downtime::default())[2..], ["unknown"; 4]);
     }
 }

@@ -4,13 +4,14 @@ use askama::Template;
 
 use super::{
     chart, downtime,
-    figures::{Headline, Phase, headlines, phases},
+    figure::recovery_times,
+    headlines::{Headline, Phase, headlines, phases},
     regions::Regions,
     story,
 };
 use crate::{
     check::{Outcome, Verdict},
-    run::{Fault, Run},
+    run::{Fault, Run, Waiver},
 };
 
 #[derive(Template)]
@@ -25,6 +26,8 @@ struct Page<'a> {
     kinds: Vec<(usize, String)>,
     phases: Vec<Phase>,
     checks: Vec<Row<'a>>,
+    /// Each fault, with the times of its recovery.
+    recoveries: Vec<(String, [String; 6])>,
     downtime_header: [&'static str; 6],
     downtime_rows: Vec<[String; 6]>,
     downtime_legend: &'static str,
@@ -36,6 +39,7 @@ struct Row<'a> {
     check: &'a Verdict,
     name: String,
     word: &'static str,
+    summary: String,
 }
 
 pub fn html(run: &Run) -> Result<String, askama::Error> {
@@ -49,6 +53,18 @@ pub(crate) fn html_with(run: &Run, regions: &Regions) -> Result<String, askama::
         Outcome::Undecided => 1,
         Outcome::Pass => 2,
         Outcome::Skipped => 3,
+    });
+    checks.extend(run.waived.iter().map(waived_row));
+    let recoveries = recovery_times(run).into_iter().map(|of| {
+        let times = [
+            of.detected,
+            of.elected,
+            of.rto,
+            of.normal_latency,
+            of.backlog,
+            of.in_sync,
+        ];
+        times.map(|time| time.with_unit("ms"))
     });
     let kinds = chart::kinds(run)
         .into_iter()
@@ -65,6 +81,12 @@ pub(crate) fn html_with(run: &Run, regions: &Regions) -> Result<String, askama::
         kinds,
         phases: phases(run),
         checks,
+        recoveries: run
+            .faults
+            .iter()
+            .map(Fault::label)
+            .zip(recoveries)
+            .collect(),
         downtime_header: downtime::HEADER,
         downtime_rows: run.downtime.iter().map(downtime::row).collect(),
         downtime_legend: downtime::LEGEND,
@@ -84,6 +106,15 @@ fn row(check: &Verdict) -> Row<'_> {
         check,
         name: check.check.replace('_', " "),
         word,
+        summary: check.summary.clone(),
+    }
+}
+
+fn waived_row(waiver: &Waiver) -> Row<'_> {
+    Row {
+        word: "waived",
+        summary: waiver.summary(),
+        ..row(&waiver.verdict)
     }
 }
 
@@ -138,7 +169,8 @@ mod tests {
         let page = html(&run).unwrap();
         let tight: String = page.split_whitespace().collect();
         assert!(
-            tight.contains(">-</td><tdclass=\"n\">4321ms</td><tdclass=\"n\">1234ms</td></tr>"),
+            tight
+                .contains(">unknown</td><tdclass=\"n\">4321ms</td><tdclass=\"n\">1234ms</td></tr>"),
             "{page}"
         );
         assert!(

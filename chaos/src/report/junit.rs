@@ -4,10 +4,13 @@ use std::fmt::Write;
 
 use texts::xml::escape;
 
-use crate::{check::Outcome, run::Run};
+use super::story::verdict;
+use crate::{
+    check::Outcome,
+    run::{Grade, Run},
+};
 
 pub fn junit(run: &Run) -> String {
-    let open = run.invalid.iter().chain(&run.aborted);
     let count = |outcome| {
         run.checks
             .iter()
@@ -15,17 +18,22 @@ pub fn junit(run: &Run) -> String {
             .count()
     };
     let failed = count(Outcome::Fail);
-    let errors = count(Outcome::Undecided) + open.clone().count();
-    let tests = run.checks.len() + open.clone().count();
+    let mut open = Vec::from_iter(run.invalid.iter().chain(&run.aborted).cloned());
+    // A CI server takes skipped test cases for a success.
+    if run.grade() == Grade::Invalid && open.is_empty() && count(Outcome::Undecided) == 0 {
+        open.push(verdict(run));
+    }
+    let errors = count(Outcome::Undecided) + open.len();
+    let tests = run.checks.len() + run.waived.len() + open.len();
     let seconds = run.length_ms as f64 / 1e3;
     let name = escape(&run.name);
     let mut xml = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites>\n<testsuite name=\"{name}\" tests=\"{tests}\" failures=\"{failed}\" \
          errors=\"{errors}\" skipped=\"{}\" time=\"{seconds:.3}\" timestamp=\"{}\">\n",
-        count(Outcome::Skipped),
+        count(Outcome::Skipped) + run.waived.len(),
         escape(&run.began_at),
     );
-    for why in open {
+    for why in &open {
         let _ = writeln!(
             xml,
             "<testcase classname=\"{name}\" name=\"valid\"><error message=\"{}\"/></testcase>",
@@ -56,6 +64,14 @@ pub fn junit(run: &Run) -> String {
             }
         };
         xml.push_str("</testcase>\n");
+    }
+    for waiver in &run.waived {
+        let _ = writeln!(
+            xml,
+            "<testcase classname=\"{name}\" name=\"{}\"><skipped message=\"waived: {}\"/></testcase>",
+            escape(&waiver.verdict.check),
+            escape(&waiver.summary())
+        );
     }
     xml.push_str("</testsuite>\n</testsuites>\n");
     xml

@@ -1,8 +1,9 @@
 //! Describes a run in a few sentences.
 
+use super::figure::{Figure, RecoveryTimes, recovery_times, rpo};
 use crate::{
-    check::Outcome,
-    run::{Grade, Recovered, Run},
+    check::{Outcome, SAFETY},
+    run::{Grade, Run},
 };
 
 pub fn word(grade: Grade) -> &'static str {
@@ -14,19 +15,17 @@ pub fn word(grade: Grade) -> &'static str {
     }
 }
 
+fn list<'a>(checks: impl Iterator<Item = &'a str>) -> String {
+    Vec::from_iter(checks).join(", ").replace('_', " ")
+}
+
 /// Explains the verdict.
 pub fn verdict(run: &Run) -> String {
-    let names = |outcome| {
-        let of = run
-            .checks
-            .iter()
-            .filter(|check| check.outcome == outcome)
-            .map(|check| check.check.replace('_', " "));
-        of.collect::<Vec<String>>().join(", ")
-    };
+    let failed = run.checks.iter().filter(|of| of.outcome == Outcome::Fail);
     match (run.grade(), &run.invalid) {
-        (Grade::Pass, _) => "Every check holds.".to_owned(),
-        (Grade::Fail, _) => format!("Violated: {}.", names(Outcome::Fail)),
+        (Grade::Pass, _) if run.waived.is_empty() => "Every check holds.".to_owned(),
+        (Grade::Pass, _) => "Every check holds that is not waived.".to_owned(),
+        (Grade::Fail, _) => format!("Violated: {}.", list(failed.map(|of| of.check.as_str()))),
         (Grade::Aborted, _) => format!(
             "Aborted{}: {}.",
             if run.faults.is_empty() {
@@ -38,7 +37,7 @@ pub fn verdict(run: &Run) -> String {
         ),
         (Grade::Invalid, Some(why)) => format!("The run proves nothing: {why}."),
         (Grade::Invalid, None) => {
-            let open = names(Outcome::Undecided);
+            let open = list(run.open_checks().map(|of| of.check.as_str()));
             if open.is_empty() {
                 "The run proves nothing: there was nothing to check.".to_owned()
             } else {
@@ -52,21 +51,15 @@ fn seconds(ms: u64) -> String {
     format!("{:.1} s", ms as f64 / 1e3)
 }
 
-/// One sentence for each fault, and one about lost operations.
+/// One sentence for each fault, one about lost operations, and those about what was not judged.
 pub fn sentences(run: &Run) -> Vec<String> {
     let mut sentences = Vec::new();
-    let recovered = run
-        .recovery
-        .as_ref()
-        .map(|recovery| recovery.faults.as_slice())
-        .unwrap_or_default();
-    for (at, fault) in run.faults.iter().enumerate() {
+    for (fault, times) in run.faults.iter().zip(recovery_times(run)) {
         let what = format!("At {}: {}", seconds(fault.from_ms), fault.label());
         let until = fault.to_ms.map_or(" until the end".to_owned(), |to| {
             format!(" for {}", seconds(to.saturating_sub(fault.from_ms)))
         });
-        let after = recovered.get(at).map(phases).unwrap_or_default();
-        sentences.push(format!("{what}{until}.{after}"));
+        sentences.push(format!("{what}{until}. {}.", phases(&times)));
     }
     if run.faults.is_empty() {
         sentences.push(format!(
@@ -74,47 +67,57 @@ pub fn sentences(run: &Run) -> Vec<String> {
             seconds(run.length_ms)
         ));
     }
-    sentences.push(match run.rpo_ops {
-        0 => "No acknowledged operation is lost.".to_owned(),
-        1 => "1 acknowledged operation is lost.".to_owned(),
-        lost => format!("{lost} acknowledged operations are lost."),
+    sentences.push(match rpo(run) {
+        Figure::Known(0) => "No acknowledged operation is lost.".to_owned(),
+        lost @ (Figure::Known(1) | Figure::AtLeast(1)) => {
+            capitalized(&format!("{lost} acknowledged operation is lost."))
+        }
+        lost if lost.has_number() => {
+            capitalized(&format!("{lost} acknowledged operations are lost."))
+        }
+        _ => "Whether an acknowledged operation is lost is unknown.".to_owned(),
     });
+    let waived = run.waived.iter().map(|of| of.verdict.check.as_str());
+    // Earlier releases judged only what an experiment listed.
+    let missing = SAFETY.into_iter().filter(|of| run.verdict(of).is_none());
+    for (what, checks) in [("Waived", list(waived)), ("Not checked", list(missing))] {
+        if !checks.is_empty() {
+            sentences.push(format!("{what}: {checks}."));
+        }
+    }
     sentences
 }
 
-fn phases(of: &Recovered) -> String {
-    let mut phases = Vec::new();
-    phases.extend(
-        of.detected_ms
-            .map(|ms| format!("lost leader noticed after {}", seconds(ms))),
-    );
-    phases.extend(
-        of.elected_ms
-            .map(|ms| format!("new leader after {}", seconds(ms))),
-    );
-    phases.push(match of.rto_ms {
-        None => "checkouts did not recover".to_owned(),
-        Some(0) => "checkouts never stopped".to_owned(),
-        Some(ms) => format!("checkouts recovered after {}", seconds(ms)),
-    });
-    phases.extend(
-        of.normal_latency_ms
-            .map(|ms| format!("normal latency after {}", seconds(ms))),
-    );
+fn phases(of: &RecoveryTimes) -> String {
+    let after = |what: &str, ms: Option<u64>| Some(format!("{what} after {}", seconds(ms?)));
     // Zero means that no order waited, or that no replica fell behind.
-    let took = |ms: Option<u64>| ms.filter(|ms| *ms > 0);
-    phases
-        .extend(took(of.backlog_ms).map(|ms| format!("all orders recorded after {}", seconds(ms))));
-    phases.extend(took(of.in_sync_ms).map(|ms| format!("replicas in sync after {}", seconds(ms))));
-    let text = phases.join(", ");
+    let took = |time: Figure| time.known().filter(|ms| *ms > 0);
+    let checkouts = match of.rto {
+        Figure::Known(0) => "checkouts never stopped".to_owned(),
+        Figure::Known(ms) => format!("checkouts recovered after {}", seconds(ms)),
+        Figure::Never => "checkouts did not recover".to_owned(),
+        _ => "the recovery time is unknown".to_owned(),
+    };
+    let phases = [
+        after("lost leader noticed", of.detected.known()),
+        after("new leader", of.elected.known()),
+        Some(checkouts),
+        after("normal latency", of.normal_latency.known()),
+        after("all orders recorded", took(of.backlog)),
+        after("replicas in sync", took(of.in_sync)),
+    ];
+    capitalized(&Vec::from_iter(phases.into_iter().flatten()).join(", "))
+}
+
+fn capitalized(text: &str) -> String {
     let (first, rest) = text.split_at(1);
-    format!(" {}{rest}.", first.to_uppercase())
+    first.to_uppercase() + rest
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::{Fault, Recovery};
+    use crate::run::{Fault, Recovered, Recovery};
 
     #[test]
     fn a_sentence_describes_a_fault_and_its_recovery() {
@@ -147,12 +150,12 @@ mod tests {
         let run = Run {
             faults: vec![fault],
             recovery,
-            rpo_ops: 2,
+            rpo_ops: Some(2),
             ..Run::default()
         };
         let expected = "At 4.0 s: process.kill inventory-eu for 4.0 s. Lost leader noticed after 0.3 s, new leader after 0.9 s, checkouts recovered after 1.1 s, replicas in sync after 4.6 s.";
         assert_eq!(
-            sentences(&run),
+            sentences(&run)[..2],
             [expected, "2 acknowledged operations are lost."]
         );
         assert_eq!(

@@ -6,3 +6,4 @@ mod audit;
 mod money;
 mod old_shops;
 mod planted;
+mod reports;

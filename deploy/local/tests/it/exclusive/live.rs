@@ -93,6 +93,7 @@ mod nightly {
         sees(page, "#faults", "^region eu: killed$");
         sees(page, "#leader", r"^(us|ap), term \d+$");
         sees(page, "#primary", "unreachable");
+        sees(page, "[data-key=eu] .rates .failed", "^5xx: unknown$");
         sees(page, "[data-key=us] .health", "selling");
         let shopper = eventually("a cart in us", async || {
             Shopper::guest(reqwest::Client::new(), &us[0], ("CALM-live", 1))

@@ -1,17 +1,18 @@
 //! The main numbers of a run.
 
-use crate::run::{Outage, Recovered, Run, Sample};
+use super::figure::{Figure, longest_outage, rpo, worst};
+use crate::run::{Outage, Run, Sample};
 
-/// Latency of checkouts in one phase of the run, in milliseconds.
+/// Latency of checkouts in one phase of the run, as text. Without a successful one, it is unknown.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(super) struct Phase {
     pub(super) name: &'static str,
     pub(super) seconds: usize,
     /// The p50 of the median second.
-    pub(super) p50_ms: f64,
-    /// The p99 of the worst second. The same holds for `p999_ms`.
-    pub(super) p99_ms: f64,
-    pub(super) p999_ms: f64,
+    pub(super) p50: String,
+    /// The p99 of the worst second. The same holds for `p999`.
+    pub(super) p99: String,
+    pub(super) p999: String,
     pub(super) failed: u64,
 }
 
@@ -44,22 +45,20 @@ fn phase(run: &Run, name: &'static str, from_ms: u64, to_ms: u64) -> Phase {
     let inside = |sample: &&Sample| (from_ms..to_ms).contains(&(sample.second * 1_000));
     let all: Vec<&Sample> = checkouts(run).filter(inside).collect();
     let answered = || all.iter().filter(|sample| sample.ok > 0);
-    let ms = |us: u64| us as f64 / 1e3;
-    let worst = |of: fn(&Sample) -> u64| {
-        ms(answered()
-            .map(|sample| of(sample))
-            .max()
-            .unwrap_or_default())
+    let ms = |us: Option<u64>| match us {
+        Some(us) => format!("{:.1} ms", us as f64 / 1e3),
+        None => Figure::Unknown.to_string(),
     };
+    let worst = |of: fn(&Sample) -> u64| ms(answered().map(|sample| of(sample)).max());
     let mut medians: Vec<u64> = answered().map(|sample| sample.p50_us).collect();
     medians.sort_unstable();
     let seconds: std::collections::BTreeSet<u64> = all.iter().map(|sample| sample.second).collect();
     Phase {
         name,
         seconds: seconds.len(),
-        p50_ms: ms(medians.get(medians.len() / 2).copied().unwrap_or_default()),
-        p99_ms: worst(|sample| sample.p99_us),
-        p999_ms: worst(|sample| sample.p999_us),
+        p50: ms(medians.get(medians.len() / 2).copied()),
+        p99: worst(|sample| sample.p99_us),
+        p999: worst(|sample| sample.p999_us),
         failed: all.iter().map(|sample| sample.failed()).sum(),
     }
 }
@@ -68,49 +67,25 @@ fn phase(run: &Run, name: &'static str, from_ms: u64, to_ms: u64) -> Phase {
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Headline {
     pub(super) name: &'static str,
-    pub(super) value: String,
+    pub(super) value: Figure,
     pub(super) unit: &'static str,
     pub(super) note: String,
 }
 
-/// The longest time. `None` if a fault has no such time.
-fn worst(faults: &[Recovered], of: fn(&Recovered) -> Option<u64>) -> Option<u64> {
-    let all: Option<Vec<u64>> = faults.iter().map(of).collect();
-    all.and_then(|all| all.into_iter().max())
-}
+pub(super) const RTO: &str = "Recovery time (RTO)";
 
 pub(super) fn headlines(run: &Run) -> Vec<Headline> {
-    let headline = |name, value: Option<u64>, unit, note: String| {
-        let none = if run.faults.is_empty() { "-" } else { "never" };
-        Headline {
-            name,
-            value: value.map_or(none.to_owned(), |value| value.to_string()),
-            unit: if value.is_some() { unit } else { "" },
-            note,
-        }
+    let headline = |name, value, unit, note: &str| Headline {
+        name,
+        value,
+        unit,
+        note: note.to_owned(),
     };
-    let recovery = run.recovery.clone().unwrap_or_default();
-    let rto = worst(&recovery.faults, |fault| fault.rto_ms);
-    // Most faults do not affect the leader.
-    let missed: Vec<Recovered> = recovery
-        .faults
-        .iter()
-        .filter(|fault| fault.misses_leader())
-        .cloned()
-        .collect();
-    let of_leader = |name, of: fn(&Recovered) -> Option<u64>, note: &str| match missed.as_slice() {
-        [] => Headline {
-            name,
-            value: "-".to_owned(),
-            unit: "",
-            note: "the leader was not lost".to_owned(),
-        },
-        missed => headline(name, worst(missed, of), "ms", note.to_owned()),
+    let of_leader = |name, value, note| match value {
+        Figure::NotApplicable => headline(name, value, "ms", "no fault caused an election"),
+        _ => headline(name, value, "ms", note),
     };
-    let outage = recovery
-        .outages
-        .iter()
-        .max_by_key(|outage| outage.length_ms());
+    let outage = longest_outage(run);
     let place = outage.map(|of| {
         format!(
             "at the edges of {}, beginning at {:.1} s",
@@ -118,44 +93,45 @@ pub(super) fn headlines(run: &Run) -> Vec<Headline> {
             of.from_ms as f64 / 1e3
         )
     });
-    let budget = run.budget_spent();
+    let allowed_ppm = 1_000_000 - run.objective_ppm.min(1_000_000);
+    let budget = match run.budget_spent() {
+        Some(1..) if allowed_ppm == 0 => Figure::AtLeast(100),
+        spent => spent.into(),
+    };
     vec![
         headline(
-            "Recovery time (RTO)",
-            rto,
+            RTO,
+            worst(run, |times| times.rto),
             "ms",
-            "from the fault until checkouts work again".to_owned(),
+            "from the fault until checkouts work again",
         ),
         headline(
             "Lost operations (RPO)",
-            Some(run.rpo_ops),
+            rpo(run),
             "ops",
-            "acknowledged, but not in the stores".to_owned(),
+            "acknowledged, but not in the stores",
         ),
         of_leader(
             "Time to detect",
-            |fault| fault.detected_ms,
+            worst(run, |times| times.detected),
             "until the cluster noticed the lost leader",
         ),
         of_leader(
             "New leader after",
-            |fault| fault.elected_ms,
+            worst(run, |times| times.elected),
             "with a higher term",
         ),
         headline(
             "Longest without a checkout",
-            outage.map(Outage::length_ms),
+            outage.map(Outage::length_ms).into(),
             "ms",
-            place.unwrap_or_default(),
+            &place.unwrap_or_default(),
         ),
         headline(
             "Error budget spent",
             budget,
             "%",
-            format!(
-                "of {} ppm allowed errors",
-                1_000_000 - run.objective_ppm.min(1_000_000)
-            ),
+            &format!("of {allowed_ppm} ppm allowed errors"),
         ),
     ]
 }
@@ -163,7 +139,10 @@ pub(super) fn headlines(run: &Run) -> Vec<Headline> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::run::{Fault, Recovery};
+    use crate::{
+        check::{Outcome, RECOVERED, Verdict},
+        run::{Fault, LeaderTerm, Recovered, Recovery},
+    };
 
     #[test]
     fn latencies_are_split_into_before_during_and_after() {
@@ -191,28 +170,37 @@ mod tests {
             length_ms: 4_000,
             ..Run::default()
         });
-        let p99: Vec<(&str, f64)> = shown
+        let p99: Vec<(&str, &str)> = shown
             .iter()
-            .map(|phase| (phase.name, phase.p99_ms))
+            .map(|phase| (phase.name, phase.p99.as_str()))
             .collect();
-        assert_eq!(p99, [("before", 12.0), ("during", 900.0), ("after", 11.0)]);
+        assert_eq!(
+            p99,
+            [
+                ("before", "12.0 ms"),
+                ("during", "900.0 ms"),
+                ("after", "11.0 ms")
+            ]
+        );
     }
 
     #[test]
     fn a_run_that_kept_its_leader_has_no_election_time() {
         let shown = |faults: Vec<Recovered>| {
-            let recovery = Some(Recovery {
-                faults,
-                ..Recovery::default()
-            });
+            let verdict = Verdict::new(RECOVERED, Outcome::Pass, String::new(), Vec::new());
             let run = Run {
-                faults: vec![Fault::default()],
-                recovery,
+                faults: vec![Fault::default(); faults.len()],
+                leader_terms: vec![LeaderTerm::default()],
+                checks: vec![verdict],
+                recovery: Some(Recovery {
+                    faults,
+                    ..Recovery::default()
+                }),
                 ..Run::default()
             };
             headlines(&run)[2..4]
                 .iter()
-                .map(|headline| headline.value.clone())
+                .map(|headline| headline.value.to_string())
                 .collect::<Vec<_>>()
         };
         let stays = Recovered {
