@@ -19,8 +19,8 @@ use crate::{
 };
 
 pub(crate) use primary::{
-    Member, create_databases, databases_script, missing_databases, wait_for_etcd, wait_for_primary,
-    wait_for_standby,
+    Member, create_databases, databases_script, missing_databases, primary, wait_for_etcd,
+    wait_for_primary, wait_for_standby,
 };
 
 /// The HTTP proxy that leads the connections among etcd members into their links.

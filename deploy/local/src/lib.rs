@@ -21,6 +21,7 @@ mod hand_over;
 mod init;
 mod inventory_node;
 mod invite_owner;
+mod late;
 mod launch;
 mod links;
 mod live_page;

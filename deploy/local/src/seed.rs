@@ -5,11 +5,11 @@ use std::{
     fs,
     io::{BufRead, BufReader, Read},
     path::{Path, PathBuf},
-    process::{Command, Stdio},
+    process::{Command, Output, Stdio},
     time::Duration,
 };
 
-use anyhow::{Context, ensure};
+use anyhow::{Context, bail, ensure};
 use inventory_api::{BatchRequest, CommandRequest, Consistency, OutcomeCode, ReceiveRequest};
 use serde::Deserialize;
 use storefront_types::{CallContext, CommandId, LocationId, Quantity, Sku};
@@ -17,7 +17,7 @@ use uuid::Uuid;
 
 use crate::{
     show::{say, step},
-    supervisor::Supervisor,
+    supervisor::{Outage, Supervisor},
     topology_dir::TopologyDir,
 };
 
@@ -27,6 +27,10 @@ const BATCH_SIZE: usize = 500;
 /// Time limit for one request with its repetitions. A busy machine needs longer than a shopper would
 /// wait, and a failure would end the start.
 const DEADLINE: Duration = Duration::from_secs(60);
+
+/// Exit codes of `catalog`: it cannot reach PostgreSQL, or it has refused some rows and listed them.
+const NO_DATABASE: i32 = 3;
+const ROWS_REFUSED: i32 = 4;
 
 /// This file exists after an import. It contains [`DEMO`] unless the shop got a catalog of its own.
 const SEEDED: &str = "seeded";
@@ -92,11 +96,13 @@ pub fn seed(supervisor: &Supervisor, files: &[PathBuf], profile: &str) -> anyhow
         import(supervisor, &[demo], &stock)?;
         let shop = supervisor.dir().data_of("demo-shop.json");
         fs::write(&shop, profile)?;
-        let done = catalog(supervisor)?.arg("set-shop").arg(&shop).status()?;
-        ensure!(
-            done.success(),
-            "the demo shop has no pages, because the catalog refused them"
-        );
+        let mut command = catalog(supervisor)?;
+        command.arg("set-shop").arg(&shop);
+        run(
+            supervisor,
+            &mut command,
+            "cannot store the pages of the demo shop",
+        )?;
     } else {
         step(
             "Importing",
@@ -122,8 +128,25 @@ fn catalog(supervisor: &Supervisor) -> anyhow::Result<Command> {
         .cloned()
         .context("the topology has no database for the catalog")?;
     let mut command = Command::new(supervisor.programs().path("catalog"));
-    command.env("DATABASE_URL", url);
+    // A backtrace would bury the reason of a failure.
+    command
+        .env("DATABASE_URL", url)
+        .env("RUST_LIB_BACKTRACE", "0");
     Ok(command)
+}
+
+/// Runs a command of `catalog`, which prints its own errors, and repeats it during an outage.
+fn run(supervisor: &Supervisor, command: &mut Command, failure: &str) -> anyhow::Result<Output> {
+    supervisor.despite_outage(|| {
+        let output = command.spawn()?.wait_with_output()?;
+        match output.status.code() {
+            Some(0 | ROWS_REFUSED) => Ok(output),
+            Some(NO_DATABASE) => bail!(Outage::of(format_args!(
+                "{failure}, because PostgreSQL does not answer"
+            ))),
+            _ => bail!("{failure} ({})", output.status),
+        }
+    })
 }
 
 fn import(supervisor: &Supervisor, files: &[PathBuf], stock: &Path) -> anyhow::Result<()> {
@@ -134,13 +157,8 @@ fn import(supervisor: &Supervisor, files: &[PathBuf], stock: &Path) -> anyhow::R
         .arg("--stock-out")
         .arg(stock)
         .stdout(Stdio::piped());
-    let output = command.spawn()?.wait_with_output()?;
-    // With exit code 4, the catalog refused some rows, and has listed them.
-    ensure!(
-        matches!(output.status.code(), Some(0 | 4)),
-        "cannot import the catalog"
-    );
-    if output.status.code() == Some(4) {
+    let output = run(supervisor, &mut command, "cannot import the catalog")?;
+    if output.status.code() == Some(ROWS_REFUSED) {
         say(format_args!("{}", String::from_utf8_lossy(&output.stdout)));
     }
     Ok(())
@@ -181,7 +199,7 @@ fn receive(supervisor: &Supervisor, stock: &Path, again: bool) -> anyhow::Result
             .iter()
             .find(|outcome| outcome.outcome != OutcomeCode::Ok)
         {
-            anyhow::bail!(
+            bail!(
                 "the inventory refused a receipt: {:?} for {}",
                 refused.outcome,
                 refused.id

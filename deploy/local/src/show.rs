@@ -9,11 +9,15 @@ use std::{
 
 use clap::ValueEnum;
 use deploy_api::{
-    ProcessKind, Topology,
+    Process, ProcessKind, Topology,
     installation::{launcher, tool},
 };
+use local_servers::readiness;
 
-use crate::{build::Programs, postgres_roles, topology_dir::TopologyDir};
+use crate::{
+    build::Programs, parallel::ask_all, postgres_roles, topology::is_late,
+    topology_dir::TopologyDir,
+};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub(crate) enum Output {
@@ -51,11 +55,24 @@ pub(crate) fn print_rows<const N: usize>(rows: &[[String; N]]) {
     }
 }
 
+/// The names of the services that start after the shop has opened, and are not ready.
+pub(crate) fn pending(topology: &Topology) -> Vec<String> {
+    let is_ready = |process: &Process| {
+        let is_ready = |admin: &String| readiness::ask(admin, "/readyz").is_ok();
+        process.pid.is_some() && process.admin.as_ref().is_none_or(is_ready)
+    };
+    let names = ask_all(&topology.processes, |process| {
+        (is_late(process.kind) && !is_ready(process)).then(|| process.name.clone())
+    });
+    names.into_iter().flatten().collect()
+}
+
 pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Result<()> {
     if output == Output::Json {
         say(format_args!("{}", status_json(topology)?));
         return Ok(());
     }
+    let pending = pending(topology);
     let leader = leader(topology);
     let mut roles = postgres_roles::roles(topology);
     let mut rows = vec![["PROCESS", "REGION", "ADDRESS", "ADMIN", "PID", ""].map(str::to_owned)];
@@ -69,6 +86,8 @@ pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Resul
             && leader.as_ref() == Some(&process.http);
         let note = if leads {
             "leader".to_owned()
+        } else if process.pid.is_some() && pending.contains(&process.name) {
+            "not ready".to_owned()
         } else {
             roles.remove(process.name.as_str()).unwrap_or_default()
         };

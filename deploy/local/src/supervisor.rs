@@ -2,6 +2,7 @@
 
 mod growth;
 mod layout;
+mod outage;
 mod statements;
 
 use std::{
@@ -29,10 +30,11 @@ use crate::{
     secrets::{Secrets, write_private},
     show::step,
     stores::{self, Found},
-    topology::{LATE, Spec},
+    topology::{Spec, is_late},
     topology_dir::{Assigned, TopologyDir},
 };
 use layout::{Layout, ManagedProcess};
+pub(crate) use outage::Outage;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
@@ -54,7 +56,7 @@ impl Wave {
             ProcessKind::Links => Self::First,
             ProcessKind::Postgres => Self::Postgres,
             ProcessKind::Catalog | ProcessKind::Orders => Self::NeedsDatabase,
-            _ if LATE.iter().any(|(late, _)| *late == kind) => Self::Late,
+            _ if is_late(kind) => Self::Late,
             _ => Self::Alone,
         }
     }
@@ -202,11 +204,10 @@ impl Supervisor {
             new_primary.is_some_and(|primary| primary.region == managed.process.region)
         });
         let near: Vec<Starting> = near.into_iter().map(begin).collect();
-        near.into_iter().try_for_each(Starting::wait)?;
+        let wait = |starting| self.wait_despite_outage(starting);
+        near.into_iter().try_for_each(wait)?;
         waiting.extend(others.into_iter().map(begin));
-        for starting in waiting {
-            starting.wait()?;
-        }
+        waiting.into_iter().try_for_each(wait)?;
         database::wait_for_standby(&members)
     }
 
@@ -252,16 +253,24 @@ impl Supervisor {
             // It says why it cannot start. Several members agree on the last primary.
             others.drain(..).try_for_each(Starting::wait)?;
         }
-        let primary = database::wait_for_primary(&members, &self.0.secrets.postgres)?;
+        database::wait_for_primary(&members, &self.0.secrets.postgres)?;
         // Without a primary to copy, an empty member could begin a new cluster.
         others.extend(empty.into_iter().map(begin));
-        if !may_create {
-            let missing = database::missing_databases(primary, &self.0.secrets)?;
-            if !missing.is_empty() {
-                return Err(stores::lost_databases(self.dir(), &missing, self.is_real()));
+        let secrets = self.secrets();
+        self.despite_outage(|| {
+            let primary = self.primary_port()?;
+            if !may_create {
+                let missing = database::missing_databases(primary, secrets).map_err(Outage::of)?;
+                if !missing.is_empty() {
+                    return Err(stores::lost_databases(self.dir(), &missing, self.is_real()));
+                }
             }
-        }
-        database::create_databases(primary, &members, &self.0.secrets, &self.0.dir.data_of(""))?;
+            let data = self.dir().data_of("");
+            Ok(
+                database::create_databases(primary, &members, secrets, &data)
+                    .map_err(Outage::of)?,
+            )
+        })?;
         Ok((members, others))
     }
 
@@ -452,6 +461,16 @@ impl Supervisor {
         let _one = self.lock_changes();
         self.layout()
             .names(|managed| managed.runner.has_crashed() && !self.is_stopping())
+    }
+
+    /// Starts crashed processes again, and says so.
+    pub(crate) fn restart(&self, crashed: &[String]) -> anyhow::Result<()> {
+        if crashed.is_empty() {
+            return Ok(());
+        }
+        let names = crashed.join(", ");
+        step("Restarting", format_args!("{names} after a crash"));
+        self.start_all_of(crashed).map(drop)
     }
 
     pub(crate) fn services(&self) -> Vec<Service> {

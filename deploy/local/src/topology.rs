@@ -35,6 +35,10 @@ pub(crate) const LATE: [(ProcessKind, &str); 4] = [
     (ProcessKind::Notifications, "notifications"),
 ];
 
+pub(crate) fn is_late(kind: ProcessKind) -> bool {
+    LATE.iter().any(|(late, _)| *late == kind)
+}
+
 /// Minimum lease of a primary in seconds. Patroni checks it every second, and needs up to two
 /// attempts of two seconds to renew it.
 const MIN_LEASE_S: u64 = 5;

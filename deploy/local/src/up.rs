@@ -6,18 +6,17 @@ use std::{
     thread,
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{bail, ensure};
 use clap::Args;
 use deploy_api::{
     Topology,
     installation::{installed, launcher},
 };
-use rustix::process::nice;
 
 use crate::{
     backup,
     build::Programs,
-    control, demo_orders, detached,
+    control, demo_orders, detached, late,
     live_page::LivePage,
     machines, payment_provider, real_shop, seed,
     settings::Settings,
@@ -28,9 +27,6 @@ use crate::{
     topology_dir::TopologyDir,
     upkeep,
 };
-
-/// The services of the shop have a niceness of 5 at most.
-const BUILD_NICENESS: i32 = 10;
 
 #[derive(Clone, Debug, Args)]
 pub(crate) struct Named {
@@ -285,15 +281,10 @@ fn start_late(
     ready: impl FnOnce(&Supervisor),
 ) -> anyhow::Result<()> {
     building("the services for accounts, messages and staff");
-    let release = up.release;
-    let build = thread::spawn(move || {
-        // The shop needs the processors more than the compiler. On Linux, this changes only this thread
-        // and the programs that it starts.
-        nice(BUILD_NICENESS)?;
-        Programs::build_late(release)
-    });
-    build.join().ok().context("the build panicked")??;
-    supervisor.start_late()?;
+    late::build_and_start(supervisor, up.release);
+    if supervisor.is_stopping() {
+        return Ok(());
+    }
     let has_controls = up
         .live_controls
         .unwrap_or_else(|| seed::is_demo(supervisor));

@@ -45,7 +45,7 @@ pub(crate) fn publish_problems(supervisor: &Supervisor) {
 pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
     let backups = settings.backups.clone();
     let audited = settings.clone();
-    repeat(supervisor, SECOND, restart_crashed);
+    repeat(supervisor, SECOND, |shop| shop.restart(&shop.crashed()));
     repeat(supervisor, MINUTE, rotate_logs);
     repeat(supervisor, MINUTE, renew_certificates);
     repeat(supervisor, MINUTE, move |shop| save_if_due(shop, &backups));
@@ -77,18 +77,6 @@ fn repeat(
             thread::sleep(HOUR.min(interval * done.map_or(BACKOFF, |()| 1)));
         }
     });
-}
-
-fn restart_crashed(supervisor: &Supervisor) -> anyhow::Result<()> {
-    let crashed = supervisor.crashed();
-    if !crashed.is_empty() {
-        step(
-            "Restarting",
-            format_args!("{} after a crash", crashed.join(", ")),
-        );
-        supervisor.start_all_of(&crashed)?;
-    }
-    Ok(())
 }
 
 fn report_problems(supervisor: &Supervisor, settings: &Settings) -> anyhow::Result<()> {

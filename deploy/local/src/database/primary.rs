@@ -94,14 +94,15 @@ pub(crate) fn wait_for_etcd(clients: &[String], members: &[Member]) -> anyhow::R
     wait("etcd has no quorum", members, look)
 }
 
+/// The port of the primary.
+pub(crate) fn primary(members: &[Member], password: &str) -> Option<u16> {
+    let primary = members.iter().find(|member| member.is_primary(password));
+    primary.map(|member| member.port)
+}
+
 /// Returns the port of the primary.
 pub(crate) fn wait_for_primary(members: &[Member], password: &str) -> anyhow::Result<u16> {
-    let look = || {
-        members
-            .iter()
-            .find(|member| member.is_primary(password))
-            .map(|member| member.port)
-    };
+    let look = || primary(members, password);
     wait("no PostgreSQL is the primary", members, look)
 }
 

@@ -10,5 +10,6 @@ mod membership;
 mod quickstart;
 mod real_shop;
 mod released_shop;
+mod start;
 mod statements;
 mod themes_and_cards;
