@@ -19,7 +19,7 @@ use std::{
 
 use sqlx::{ConnectOptions, migrate::MigrateError, postgres::PgConnectOptions};
 use storefront_service::{
-    database::{CONNECT_LIMIT, Session, note_outage},
+    database::{CONNECT_LIMIT, Session, migrate_and_close, note_outage},
     in_database_span,
     jobs::Job,
 };
@@ -134,11 +134,7 @@ async fn migrate_connecting_within(url: &str, limit: Duration) -> Result<(), Dat
     tokio::time::timeout(limit, lasting_session().begin(&mut sql))
         .await
         .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
-    // During a rolling upgrade, an older instance may restart after a newer one has migrated the
-    // schema.
-    sqlx::migrate!("../migrations")
-        .set_ignore_missing(true)
-        .run_direct(None, &mut sql, false)
+    migrate_and_close(sql, sqlx::migrate!("../migrations"))
         .await
         .map_err(|error| match error {
             MigrateError::Execute(error) => error.into(),

@@ -1,6 +1,7 @@
 //! The PostgreSQL of a service: connections, and the migrations of the schema.
 
 mod attempt;
+mod migration;
 mod pool;
 mod statement;
 mod warm;
@@ -9,12 +10,12 @@ use std::{fmt::Display, io, sync::Once, time::Duration};
 
 use sqlx::{
     AssertSqlSafe, Connection, Executor, PgConnection, PgPool, Row,
-    migrate::{MigrateError, Migrator},
     postgres::{PgConnectOptions, PgPoolOptions},
 };
 use storefront_types::{Problem, ProblemType};
 
 pub(crate) use self::attempt::Attempt;
+pub use self::migration::{CONNECT_LIMIT, migrate, migrate_and_close};
 use self::pool::RETURN_TIMEOUT;
 pub use self::pool::{Held, Pool, ReturnLimit, Transaction};
 pub use self::warm::note_outage;
@@ -23,15 +24,8 @@ use crate::{ProblemResponse, Readiness};
 /// A connection that was idle for longer may be broken.
 const PING_AFTER: Duration = Duration::from_secs(1);
 
-/// Time limit for the connection of a migration. Nobody waits for it, and a starved machine needs
-/// longer for the handshake than a request may take.
-pub const CONNECT_LIMIT: Duration = Duration::from_secs(10);
-
 /// The acquire timeout of the pool inside a [`Pool`], for the handshakes that outlast their callers.
 pub const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(20);
-
-/// Longest wait of a migration for a connection of its pool, which hides why the server refuses.
-const MIGRATION_ACQUIRE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// Pause between two attempts to migrate the schema.
 const RETRY: Duration = Duration::from_secs(1);
@@ -192,33 +186,6 @@ fn require_primary(only_reads: bool) -> Result<(), sqlx::Error> {
         return Err(sqlx::Error::Io(io::Error::other(reason)));
     }
     Ok(())
-}
-
-/// Applies new migrations. An advisory lock makes this safe for several processes at the same time.
-pub async fn migrate(pool: &PgPool, mut migrations: Migrator) -> Result<(), MigrateError> {
-    // During a rolling upgrade, an older instance may restart after a newer one has migrated the
-    // schema.
-    let migrations = migrations.set_ignore_missing(true);
-    let acquired = tokio::time::timeout(MIGRATION_ACQUIRE_TIMEOUT, pool.acquire()).await;
-    match acquired.unwrap_or(Err(sqlx::Error::PoolTimedOut)) {
-        Ok(mut connection) => migrations.run_direct(None, &mut *connection, false).await,
-        Err(sqlx::Error::PoolTimedOut) => {
-            let options = pool.connect_options();
-            let mut connection = connect_patiently(&options).await?;
-            migrations.run_direct(None, &mut connection, false).await
-        }
-        Err(error) => Err(error.into()),
-    }
-}
-
-async fn connect_patiently(options: &PgConnectOptions) -> Result<PgConnection, sqlx::Error> {
-    let opening = async {
-        let mut connection = PgConnection::connect_with(options).await?;
-        Session::new([]).begin(&mut connection).await?;
-        Ok(connection)
-    };
-    let opened = tokio::time::timeout(CONNECT_LIMIT, opening).await;
-    opened.unwrap_or(Err(sqlx::Error::PoolTimedOut))
 }
 
 /// Repeats `prepare` until it succeeds. The condition `database` of `readiness` says why not.

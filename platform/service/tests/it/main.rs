@@ -19,6 +19,8 @@ use tokio_util::sync::CancellationToken;
 mod jobs;
 mod keep_alive;
 mod metric_names;
+#[cfg(feature = "database")]
+mod migrations;
 mod peers;
 mod traces;
 mod writes;
