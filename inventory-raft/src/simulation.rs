@@ -1,5 +1,5 @@
-//! Runs a node in a simulation. Raft, the ledger, the batcher and the ReadIndex batcher are those
-//! of production. The simulation provides the disk, the network and the clock.
+//! Runs a node in a simulation. Raft, the log, the ledger, the batcher and the ReadIndex batcher are
+//! those of production. The simulation provides the syncs, the network and the clock.
 
 mod interface;
 mod log;
@@ -15,11 +15,9 @@ use std::{
 
 use bytes::Bytes;
 pub use interface::{
-    AppliedEntry, ApplyObserver, Chunks, Journal, Network, Position, RecordKind, Rpc, StoredVote,
-    Synced,
+    AppliedEntry, ApplyObserver, Chunks, Files, Journal, Network, Position, Rpc, StoredVote, Synced,
 };
 use inventory_api::{MemberRole, NodeState};
-pub use log::{last_vote, written};
 use openraft::{EntryPayload, async_runtime::WatchReceiver};
 use storefront_service::Readiness;
 use tokio::runtime::Handle;
@@ -32,7 +30,7 @@ use crate::{
         ReadError, SharedState, SubmitError,
     },
     server::{Batcher, Duties, ReadIndexBatcher, Replay},
-    storage::{Applied, LogEntry, Peer, SnapshotDir, newest_snapshot},
+    storage::{Applied, DataDir, LogEntry, Peer, SnapshotDir, newest_snapshot},
 };
 
 /// Longer than any simulation.
@@ -41,7 +39,7 @@ const NEVER: Duration = Duration::from_secs(1_000_000);
 #[derive(Clone, Debug)]
 pub struct Settings {
     pub node_id: u64,
-    /// A real directory for snapshots. It survives crashes.
+    /// A real directory. It survives crashes.
     pub data_dir: PathBuf,
     pub heartbeat: Duration,
     pub election_timeout: Duration,
@@ -66,6 +64,13 @@ pub struct NodeStatus {
     pub applied: u64,
     /// The last entry in the log, which may not be synced yet.
     pub last_log: u64,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum StartFailure {
+    /// The node refuses its files.
+    Damaged(String),
+    Other(String),
 }
 
 /// Why a node has no outcome.
@@ -117,13 +122,13 @@ pub struct Node {
 }
 
 impl Node {
-    /// Loads the newest snapshot and the journal, and starts.
+    /// Checks the files, loads the newest snapshot and the log, and starts.
     pub async fn start(
         settings: Settings,
         journal: Arc<dyn Journal>,
         network: Arc<dyn Network>,
         observe: ApplyObserver,
-    ) -> Result<Self, String> {
+    ) -> Result<Self, StartFailure> {
         let config = RaftConfig {
             cluster_id: "simulated".to_owned(),
             node_id: settings.node_id,
@@ -140,7 +145,14 @@ impl Node {
                 .map(|id| (id, peer(id)))
                 .collect::<BTreeMap<_, _>>(),
         };
-        let text = |error: io::Error| error.to_string();
+        DataDir::open(&config.data_dir, &config.cluster_id, config.node_id).map_err(|error| {
+            if error.is_damage() {
+                StartFailure::Damaged(error.to_string())
+            } else {
+                StartFailure::Other(error.to_string())
+            }
+        })?;
+        let text = |error: io::Error| StartFailure::Other(error.to_string());
         let snapshots = SnapshotDir::open(&config.data_dir, config.min_free_bytes).map_err(text)?;
         let shared = Arc::new(SharedState::new(newest_snapshot(&snapshots).map_err(text)?));
         let observer =
@@ -162,7 +174,9 @@ impl Node {
                 });
             };
         shared.observer.get_or_init(|| Box::new(observer));
-        let log = log::JournalLog::open(journal).await.map_err(text)?;
+        let log = log::JournalLog::open(&config.data_dir, journal)
+            .await
+            .map_err(text)?;
         let contacts = Contacts::new(config.election_timeout);
         let links = network::Links {
             network,
@@ -170,7 +184,7 @@ impl Node {
         };
         let node = RaftNode::begin(config, shared, snapshots, log, links, contacts)
             .await
-            .map_err(|error| error.to_string())?;
+            .map_err(|error| StartFailure::Other(error.to_string()))?;
         let node = Arc::new(node);
         let batcher = Batcher::start(node.clone());
         let reads = ReadIndexBatcher::start(node.clone());

@@ -30,7 +30,8 @@ pub(crate) struct Caller {
     socket: UdpSocket,
     rng: Rng,
     number: u64,
-    leader: Option<u64>,
+    /// Gets the next request.
+    pub(crate) leader: Option<u64>,
 }
 
 impl Caller {

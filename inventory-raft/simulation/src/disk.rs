@@ -1,61 +1,73 @@
-//! A disk with one append-only file. A power cut removes records that were not synced.
+//! The disk of a node. Its files are real, but the simulation decides when the log is synced, and
+//! what a power cut leaves of the rest.
 
 use std::{
-    io,
+    fs, io,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
-use bytes::Bytes;
-use inventory_raft::simulation::{Journal, RecordKind, Synced, written};
+use inventory_raft::simulation::{Files, Journal, Position, StoredVote, Synced};
 use tokio::{sync::mpsc, time::sleep};
 
-use crate::{
-    plan::{Bug, SyncTime},
-    rng::Rng,
-    world::World,
-};
+use crate::{damage, plan::Bug, rng::Rng, world::World};
 
 /// Syncs that may wait. Raft has far fewer in flight.
 const QUEUE: usize = 4_096;
 
+/// A node notices the loss of whatever it synced this long before it stopped.
+const DETECTION_WINDOW: Duration = Duration::from_secs(1);
+
 struct Content {
-    records: Vec<(RecordKind, Bytes)>,
-    /// Number of synced records.
-    synced: usize,
+    /// A process has opened the log since the last crash.
+    is_open: bool,
+    /// The positions up to which the log is synced, with the time of each sync. The first one is
+    /// from the start, and has the time 0.
+    synced: Vec<(Duration, u64)>,
     /// The disk is full or broken, so every sync fails.
     is_failing: bool,
-    /// A sync has failed. The page cache then considers the records as written, so later syncs
-    /// succeed without writing them.
-    has_gap: bool,
+    /// The sync mark of the first start.
+    first_mark: Option<Vec<u8>>,
     rng: Rng,
+}
+
+impl Content {
+    fn synced_at(&self, time: Duration) -> u64 {
+        let last = self.synced.iter().rfind(|(at, _)| *at <= time);
+        last.map_or(0, |(_, end)| *end)
+    }
 }
 
 /// Survives the crashes of its node.
 #[derive(Clone)]
 pub(crate) struct Disk {
     content: Arc<Mutex<Content>>,
-    time: SyncTime,
-    bug: Option<Bug>,
+    world: World,
+    node: u64,
 }
 
 impl Disk {
-    pub(crate) fn new(time: SyncTime, bug: Option<Bug>, rng: Rng) -> Self {
+    pub(crate) fn new(world: World, node: u64, rng: Rng) -> Self {
         let content = Content {
-            records: Vec::new(),
-            synced: 0,
+            is_open: false,
+            synced: Vec::new(),
             is_failing: false,
-            has_gap: false,
+            first_mark: None,
             rng,
         };
         Self {
             content: Arc::new(Mutex::new(content)),
-            time,
-            bug,
+            world,
+            node,
         }
     }
 
     fn content(&self) -> MutexGuard<'_, Content> {
         self.content.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn files(&self) -> io::Result<Files> {
+        Files::of(&self.world.directory(self.node))
     }
 
     /// Makes all syncs fail until the next crash.
@@ -67,39 +79,42 @@ impl Disk {
         self.content().is_failing
     }
 
-    /// Ends the process, in half of the cases by a power cut. A power cut keeps all synced records
-    /// and some of the later ones. Otherwise, the page cache keeps everything, but a later power
-    /// cut can still remove what was not synced. Returns the number of lost records.
-    pub(crate) fn crash(&self) -> usize {
+    /// A node that stops now must notice the loss of any byte before this position.
+    pub(crate) fn protected(&self, now: Duration) -> u64 {
+        self.content()
+            .synced_at(now.saturating_sub(DETECTION_WINDOW))
+    }
+
+    /// Ends the process with `kill`, in half of the cases by a power cut. A power cut tears what was
+    /// not synced. Otherwise, the page cache keeps everything. Returns the number of affected bytes.
+    pub(crate) fn crash(&self, kill: impl FnOnce()) -> io::Result<u64> {
+        self.content().is_failing = false;
+        if !std::mem::take(&mut self.content().is_open) {
+            kill();
+            return Ok(0);
+        }
+        // `kill` runs the destructors, which write the mark as at a clean stop.
+        let path = self.files()?.mark;
+        let mark = fs::read(&path)?;
+        kill();
         let mut content = self.content();
-        content.is_failing = false;
-        if self.bug != Some(Bug::VoteNotPersisted) && content.rng.percent(50) {
-            return 0;
+        let is_stuck = self.world.plan.bug == Some(Bug::SyncNotRecorded);
+        let stuck = content.first_mark.as_ref().filter(|_| is_stuck);
+        fs::write(path, stuck.unwrap_or(&mark))?;
+        if content.rng.percent(50) {
+            return Ok(0);
         }
-        let unsynced = content.records.len() - content.synced;
-        let reached = content.rng.below(unsynced as u64 + 1);
-        let kept = content.synced + usize::try_from(reached).unwrap_or_default();
-        let before = content.records.len();
-        content.records.truncate(kept);
-        if self.bug == Some(Bug::VoteNotPersisted) {
-            content
-                .records
-                .retain(|(kind, _)| *kind != RecordKind::Vote);
-        }
-        content.synced = content.records.len();
-        content.has_gap = false;
-        before - content.synced
+        let synced = content.synced_at(Duration::MAX);
+        damage::tear(&self.files()?, synced, &mut content.rng)
     }
 
     /// Opens the disk for a new process on the current runtime.
-    pub(crate) fn open(&self, world: World, node: u64) -> Arc<OpenDisk> {
+    pub(crate) fn open(&self) -> Arc<OpenDisk> {
         let (queue, waiting) = mpsc::channel(QUEUE);
         tokio::spawn(sync(self.clone(), waiting));
         Arc::new(OpenDisk {
             disk: self.clone(),
             queue,
-            world,
-            node,
         })
     }
 }
@@ -107,75 +122,74 @@ impl Disk {
 /// The disk of a running node.
 pub(crate) struct OpenDisk {
     disk: Disk,
-    queue: mpsc::Sender<(usize, Synced)>,
-    world: World,
-    node: u64,
+    queue: mpsc::Sender<(u64, Synced)>,
 }
 
 impl Journal for OpenDisk {
-    fn records(&self) -> Vec<Bytes> {
-        self.disk
-            .content()
-            .records
-            .iter()
-            .map(|(_, record)| record.clone())
-            .collect()
+    fn opened(&self, vote: Option<StoredVote>) -> io::Result<()> {
+        let Disk { world, node, .. } = &self.disk;
+        let files = self.disk.files()?;
+        let end = damage::log_end(&files)?;
+        let mut content = self.disk.content();
+        world.note(&format_args!("n{node} starts with vote {vote:?}"));
+        world.started(*node, vote);
+        let synced = content.synced_at(Duration::MAX);
+        if end < synced {
+            world.state().violated(format!(
+                "node {node} had synced {synced} bytes of its log, but starts with {end}"
+            ));
+        }
+        let mark = fs::read(&files.mark)?;
+        content.synced = vec![(Duration::ZERO, end)];
+        content.first_mark.get_or_insert(mark);
+        content.is_open = true;
+        Ok(())
     }
 
-    fn rewrite(&self) {
-        self.disk.content().has_gap = false;
+    fn appended(&self, entries: &[(Position, [u8; 32])]) {
+        self.disk.world.written(self.disk.node, entries);
     }
 
-    fn append(&self, kind: RecordKind, record: Bytes, synced: Synced) {
-        self.world.written(self.node, &written(&record));
-        let up_to = {
-            let mut content = self.disk.content();
-            content.records.push((kind, record));
-            content.records.len()
-        };
-        let synced = if self.disk.bug == Some(Bug::AckBeforeSync) {
+    fn drops_votes(&self) -> bool {
+        self.disk.world.plan.bug == Some(Bug::VoteNotPersisted)
+    }
+
+    fn sync(&self, end: u64, synced: Synced) {
+        let synced = if self.disk.world.plan.bug == Some(Bug::AckBeforeSync) {
             synced(Ok(()));
             Box::new(|_| ())
         } else {
             synced
         };
-        if let Err(full) = self.queue.try_send((up_to, synced)) {
+        if let Err(full) = self.queue.try_send((end, synced)) {
             full.into_inner().1(Err(io::Error::other("too many syncs wait")));
         }
     }
 }
 
 /// Runs one sync at a time. Records that arrive in the meantime share the next one.
-async fn sync(disk: Disk, mut waiting: mpsc::Receiver<(usize, Synced)>) {
+async fn sync(disk: Disk, mut waiting: mpsc::Receiver<(u64, Synced)>) {
+    let time = disk.world.plan.sync;
     let mut batch = Vec::new();
     while waiting.recv_many(&mut batch, QUEUE).await > 0 {
         let duration = {
             let rng = &mut disk.content().rng;
-            let usual = rng.ms(
-                0,
-                u64::try_from(disk.time.max.as_millis()).unwrap_or_default(),
-            );
-            if rng.percent(disk.time.stalls_percent) {
+            let usual = rng.ms(0, u64::try_from(time.max.as_millis()).unwrap_or_default());
+            if rng.percent(time.stalls_percent) {
                 usual * 20
             } else {
                 usual
             }
         };
         sleep(duration).await;
-        for (up_to, synced) in batch.drain(..) {
-            let result = {
-                let mut content = disk.content();
-                content.has_gap |= content.is_failing;
-                if !content.has_gap {
-                    content.synced = content.synced.max(up_to);
-                }
-                if content.is_failing {
-                    Err(io::ErrorKind::StorageFull.into())
-                } else {
-                    Ok(())
-                }
-            };
-            synced(result);
+        for (end, synced) in batch.drain(..) {
+            if disk.is_failing() {
+                synced(Err(io::ErrorKind::StorageFull.into()));
+            } else {
+                let now = turmoil::sim_elapsed().unwrap_or_default();
+                disk.content().synced.push((now, end));
+                synced(Ok(()));
+            }
         }
     }
 }

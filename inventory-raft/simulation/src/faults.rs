@@ -1,10 +1,12 @@
-//! Injects faults between the steps of a run: crashes, power cuts, failing disks and cut links.
+//! Injects faults between the steps of a run: crashes, power cuts, failing disks, cut links, and
+//! damaged files.
 
 use std::{collections::BTreeMap, time::Duration};
 
 use turmoil::Sim;
 
 use crate::{
+    damage::Damage,
     disk::Disk,
     plan::{Bug, Plan},
     protocol::host,
@@ -21,6 +23,7 @@ enum Fault {
     PowerCut,
     DiskFailure,
     Cut,
+    Damage,
 }
 
 pub(crate) struct FaultInjector {
@@ -71,6 +74,7 @@ impl FaultInjector {
             Fault::PowerCut => plan.power_cut_every,
             Fault::DiskFailure => plan.disk_failure_every,
             Fault::Cut => plan.cut_every,
+            Fault::Damage => plan.damage_every,
         }
     }
 
@@ -82,6 +86,7 @@ impl FaultInjector {
             Fault::PowerCut,
             Fault::DiskFailure,
             Fault::Cut,
+            Fault::Damage,
         ] {
             let Some(mean) = Self::mean(&world.plan, fault) else {
                 continue;
@@ -112,6 +117,7 @@ impl FaultInjector {
                     }
                 }
                 Fault::Cut => self.cut(sim, world),
+                Fault::Damage => self.damage(sim, world),
             }
         }
         if world.plan.bug == Some(Bug::RefusalDropped)
@@ -140,16 +146,62 @@ impl FaultInjector {
             return;
         }
         self.failing.remove(&node);
-        sim.crash(host(node));
-        world.remove_node(node);
-        let lost = self.disks.get(&node).map_or(0, Disk::crash);
-        world.note_at(
-            sim.elapsed(),
-            &format_args!("n{node} crashes and loses {lost} records"),
-        );
+        let crashed = self.disks[&node].crash(|| {
+            sim.crash(host(node));
+            world.remove_node(node);
+        });
+        match crashed {
+            Ok(torn) => world.note_at(
+                sim.elapsed(),
+                &format_args!("n{node} crashes with {torn} torn bytes"),
+            ),
+            Err(error) => world
+                .state()
+                .violated(format!("cannot crash node {node}: {error}")),
+        }
         self.crashes += 1;
         self.down
             .insert(node, sim.elapsed() + self.rng.ms(10, world.plan.max_away));
+    }
+
+    /// Damages the log of a node that crashes, or the snapshot of one that may go on running. Only one
+    /// node at a time has damaged files, and only while a spare host can replace it.
+    fn damage(&mut self, sim: &mut Sim<'_>, world: &World) {
+        let picked = self.pick_node(world);
+        let node = {
+            let mut state = world.state();
+            let replaced = state.refused.len() as u64;
+            let node = state.damaged.unwrap_or(picked);
+            let is_member = node <= world.plan.nodes + replaced;
+            let has_spare = world.plan.nodes + replaced < world.plan.hosts();
+            if !(is_member && has_spare && state.nodes.contains_key(&node)) {
+                return;
+            }
+            *state.damaged.insert(node)
+        };
+        let damage = *self.rng.pick(&Damage::ALL);
+        let is_log = self.rng.percent(60);
+        if is_log || self.rng.percent(40) {
+            self.crash(sim, world, node);
+        }
+        let file = if is_log { "log" } else { "snapshot" };
+        world.note_at(
+            sim.elapsed(),
+            &format_args!("n{node} has {damage:?} in its {file}"),
+        );
+        let disk = &self.disks[&node];
+        let done = disk.files().and_then(|files| {
+            if is_log {
+                damage.to_log(&files, disk.protected(sim.elapsed()), &mut self.rng)
+            } else {
+                damage.to_snapshot(&files, &mut self.rng)
+            }
+        });
+        if let Err(error) = done {
+            world
+                .state()
+                .violated(format!("cannot damage node {node}: {error}"));
+        }
     }
 
     /// Cuts one link or all links of a node, in one direction or both.

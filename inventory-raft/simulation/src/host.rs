@@ -2,7 +2,7 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use inventory_raft::simulation::{AppliedEntry, Failure, Journal, Node, Settings, last_vote};
+use inventory_raft::simulation::{AppliedEntry, Failure, Node, Settings, StartFailure};
 use turmoil::net::UdpSocket;
 
 use crate::{
@@ -44,11 +44,9 @@ pub(crate) async fn run(world: World, id: u64, disk: Disk) -> turmoil::Result {
             Vec::new()
         },
     };
-    let journal = disk.open(world.clone(), id);
-    let vote = last_vote(&journal.records());
-    world.started(id, vote);
+    let journal = disk.open();
     world.note(&format_args!(
-        "n{id} starts with vote {vote:?}, disk nearly full: {is_nearly_full}"
+        "n{id} boots, disk nearly full: {is_nearly_full}"
     ));
     let observed = world.clone();
     let observe = Box::new(move |entry: &AppliedEntry<'_>| observed.applied(id, entry));
@@ -62,7 +60,12 @@ pub(crate) async fn run(world: World, id: u64, disk: Disk) -> turmoil::Result {
                 failed = serve_clients(world.clone(), node.clone()) => format!("the port for clients failed: {failed:?}"),
             }
         }
-        Err(error) => error,
+        Err(StartFailure::Damaged(reason)) => {
+            world.refused(id, &reason);
+            drop(network);
+            return std::future::pending().await;
+        }
+        Err(StartFailure::Other(error)) => error,
     };
     if disk.is_failing() {
         world.note(&format_args!("n{id} stops, because its disk fails"));

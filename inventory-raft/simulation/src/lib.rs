@@ -4,6 +4,7 @@
 
 mod check;
 mod client;
+mod damage;
 mod disk;
 mod entropy;
 mod faults;

@@ -1,6 +1,7 @@
-//! Changes the membership and the leader while clients and faults are active.
+//! Changes the membership and the leader while clients and faults are active, and replaces
+//! nodes that refuse their files.
 
-use std::time::Duration;
+use std::{io, time::Duration};
 
 use inventory_api::NodeState;
 use inventory_raft::simulation::NodeStatus;
@@ -22,6 +23,52 @@ const ATTEMPTS: u32 = 3;
 /// Time limit of an attempt.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_secs(3);
 
+/// Pause between two looks for a node that has refused its files, and between attempts to replace it.
+const WATCH_INTERVAL: Duration = Duration::from_millis(200);
+
+/// Replaces each node that refuses its files, with the steps of the runbook. Runs until the faults
+/// are over, and no node can refuse any more.
+pub(crate) async fn replace_damaged(world: World, rng: Rng) -> turmoil::Result {
+    let mut caller = Caller::bind(world.clone(), "operator".to_owned(), rng).await?;
+    let mut spare = world.plan.nodes;
+    loop {
+        sleep(WATCH_INTERVAL).await;
+        let refused = {
+            let state = world.state();
+            if state.is_calm && state.damaged.is_none_or(|id| state.nodes.contains_key(&id)) {
+                return Ok(());
+            }
+            state.damaged.filter(|id| state.refused.contains(id))
+        };
+        let Some(old) = refused else { continue };
+        spare += 1;
+        for change in [
+            Change::Remove(old),
+            Change::AddLearner(spare),
+            Change::Promote(spare),
+        ] {
+            loop {
+                caller.leader = newest_leader(&world);
+                if attempt(&world, &mut caller, &change).await? {
+                    break;
+                }
+                sleep(WATCH_INTERVAL).await;
+            }
+        }
+        world.state().damaged = None;
+    }
+}
+
+/// Returns true if the change is made.
+async fn attempt(world: &World, caller: &mut Caller, change: &Change) -> io::Result<bool> {
+    let request = Request::Change(change.clone());
+    let Some(Reply::Changed(result)) = caller.once(&request, ATTEMPT_TIMEOUT).await? else {
+        return Ok(false);
+    };
+    world.note(&format_args!("operator {change:?}: {result:?}"));
+    Ok(result.is_ok())
+}
+
 /// Runs until the faults are over.
 pub(crate) async fn run(world: World, every_ms: u64, mut rng: Rng) -> turmoil::Result {
     let mut caller = Caller::bind(world.clone(), "operator".to_owned(), rng.fork()).await?;
@@ -36,17 +83,18 @@ pub(crate) async fn run(world: World, every_ms: u64, mut rng: Rng) -> turmoil::R
         };
         let change = next(&mut rng, &leader, &mut spare);
         for _ in 0..ATTEMPTS {
-            let reply = caller
-                .once(&Request::Change(change.clone()), ATTEMPT_TIMEOUT)
-                .await?;
-            if let Some(Reply::Changed(result)) = &reply {
-                world.note(&format_args!("operator {change:?}: {result:?}"));
-                if result.is_ok() {
-                    break;
-                }
+            if attempt(&world, &mut caller, &change).await? {
+                break;
             }
         }
     }
+}
+
+/// As `inventoryctl`, which asks all nodes.
+fn newest_leader(world: &World) -> Option<u64> {
+    let nodes: Vec<_> = world.state().nodes.values().cloned().collect();
+    let statuses = nodes.iter().map(inventory_raft::simulation::Node::status);
+    statuses.map(|status| (status.term, status.leader)).max()?.1
 }
 
 fn leader(world: &World) -> Option<NodeStatus> {

@@ -13,16 +13,19 @@ pub enum Bug {
     RefusalDropped,
     /// A linearizable read returns the local state.
     StaleRead,
-    /// A crash removes the node's vote.
+    /// The sync mark never advances, so a node cannot notice that its log has lost its end.
+    SyncNotRecorded,
+    /// A node does not write its votes.
     VoteNotPersisted,
 }
 
 impl Bug {
-    pub const ALL: [Self; 4] = [
+    pub const ALL: [Self; 5] = [
         Self::AckBeforeSync,
         Self::RefusalDropped,
         Self::StaleRead,
         Self::VoteNotPersisted,
+        Self::SyncNotRecorded,
     ];
 
     pub fn name(self) -> &'static str {
@@ -30,6 +33,7 @@ impl Bug {
             Self::AckBeforeSync => "ack-before-sync",
             Self::RefusalDropped => "refusal-dropped",
             Self::StaleRead => "stale-read",
+            Self::SyncNotRecorded => "sync-not-recorded",
             Self::VoteNotPersisted => "vote-not-persisted",
         }
     }
@@ -89,6 +93,7 @@ pub(crate) struct Plan {
     pub(crate) disk_failure_every: Option<u64>,
     pub(crate) cut_every: Option<u64>,
     pub(crate) change_every: Option<u64>,
+    pub(crate) damage_every: Option<u64>,
     /// Longest time that a crashed node is down, in milliseconds.
     pub(crate) max_away: u64,
     /// How far the clock of node 1 is ahead, in milliseconds.
@@ -108,7 +113,7 @@ impl Plan {
     /// The first members, and the nodes that may join later.
     pub(crate) fn hosts(&self) -> u64 {
         self.nodes
-            + if self.change_every.is_some() {
+            + if self.change_every.or(self.damage_every).is_some() {
                 SPARE_NODES
             } else {
                 0
@@ -118,7 +123,7 @@ impl Plan {
     pub(crate) fn of(rng: &mut Rng, options: &Options) -> Self {
         let every =
             |rng: &mut Rng, choices: &[u64]| Some(*rng.pick(choices)).filter(|mean| *mean > 0);
-        Self {
+        let plan = Self {
             bug: options.bug,
             nodes: options.nodes.unwrap_or(*rng.pick(&[3, 3, 5])),
             clients: rng.between(2, 4),
@@ -141,6 +146,19 @@ impl Plan {
             clock_ahead: *rng.pick(&[0, 0, THREE_DAYS_MS]),
             memo_bytes: *rng.pick(&[100, 100, 30_000]),
             nearly_full_percent: *rng.pick(&[0, 30]),
+            damage_every: every(rng, &[0, 600, 1_500]),
+        };
+        // The cluster survives one bad node. A voter that leaves, or a leader without space for a
+        // new snapshot, would be a second one.
+        match (plan.damage_every, plan.change_every) {
+            (Some(_), None) => Self {
+                nearly_full_percent: 0,
+                ..plan
+            },
+            _ => Self {
+                damage_every: None,
+                ..plan
+            },
         }
     }
 }

@@ -47,6 +47,8 @@ pub struct Report {
     pub entries: usize,
     pub leaders: usize,
     pub crashes: u64,
+    /// Nodes that refused their damaged files.
+    pub refused: usize,
     /// Simulated time.
     pub lasted: Duration,
 }
@@ -144,7 +146,7 @@ impl Run {
         let sim = &mut self.sim;
         world.note_at(Duration::ZERO, &format_args!("{:?}", world.plan));
         for node in 1..=world.plan.hosts() {
-            let disk = Disk::new(world.plan.sync, world.plan.bug, rng.fork());
+            let disk = Disk::new(world.clone(), node, rng.fork());
             self.faults.disks.insert(node, disk.clone());
             let world = world.clone();
             sim.host(protocol::host(node), move || {
@@ -161,6 +163,12 @@ impl Run {
             sim.client(
                 "operator",
                 operator::run(world.clone(), every_ms, rng.fork()),
+            );
+        }
+        if world.plan.damage_every.is_some() {
+            sim.client(
+                "operator",
+                operator::replace_damaged(world.clone(), rng.fork()),
             );
         }
         sim.set_max_message_latency(world.plan.max_latency);
@@ -262,6 +270,7 @@ impl Run {
             entries: state.steps.entries(),
             leaders: state.steps.elections(),
             crashes: self.faults.crashes,
+            refused: state.refused.len(),
             lasted: self.sim.elapsed(),
         }
     }
@@ -313,6 +322,7 @@ mod tests {
                 lost_percent: 0,
                 link_failure: 0.0,
                 change_every: None,
+                damage_every: None,
                 clock_ahead: 0,
                 snapshot_every: 15,
                 nearly_full_percent: 100,

@@ -42,6 +42,7 @@ struct Sums {
     entries: usize,
     leaders: usize,
     crashes: u64,
+    refused: usize,
     lasted: Duration,
 }
 
@@ -52,6 +53,7 @@ impl Sums {
         self.entries += report.entries;
         self.leaders += report.leaders;
         self.crashes += report.crashes;
+        self.refused += report.refused;
         self.lasted += report.lasted;
     }
 }
@@ -131,10 +133,11 @@ fn print(cli: &Cli, sums: &Sums, failed: Option<Report>) -> ExitCode {
         entries,
         leaders,
         crashes,
+        refused,
         lasted,
     } = sums;
     println!(
-        "{seeds} seeds, {:.0} simulated seconds: {operations} operations, {entries} entries, {leaders} leaders, {crashes} crashes",
+        "{seeds} seeds, {:.0} simulated seconds: {operations} operations, {entries} entries, {leaders} leaders, {crashes} crashes, {refused} damaged nodes replaced",
         lasted.as_secs_f64()
     );
     let Some(failed) = failed else {

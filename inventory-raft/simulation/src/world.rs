@@ -3,7 +3,7 @@
 
 use std::{
     cell::RefCell,
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     fmt,
     path::PathBuf,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
@@ -90,6 +90,10 @@ pub(crate) struct State {
     pub(crate) is_stocked: bool,
     /// The faults are over, and every member runs.
     pub(crate) is_calm: bool,
+    /// The node whose files are damaged, until it starts with them or the operator has replaced it.
+    pub(crate) damaged: Option<u64>,
+    /// Nodes that have refused their files.
+    pub(crate) refused: BTreeSet<u64>,
 }
 
 impl State {
@@ -139,6 +143,8 @@ impl World {
             violation: None,
             is_stocked: false,
             is_calm: false,
+            damaged: None,
+            refused: BTreeSet::new(),
         };
         Self {
             plan: Arc::new(plan),
@@ -151,7 +157,7 @@ impl World {
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The directory for a node's snapshots.
+    /// The data directory of a node.
     pub(crate) fn directory(&self, node: u64) -> PathBuf {
         self.directory.join(node.to_string())
     }
@@ -179,6 +185,21 @@ impl World {
         let mut state = self.state();
         let checked = state.steps.started(node, vote);
         state.record(checked);
+        state.damaged.take_if(|damaged| *damaged == node);
+        if state.refused.contains(&node) {
+            state.violated(format!("node {node} starts with files that it has refused"));
+        }
+    }
+
+    /// A node refuses its files. Crashes alone must not cause that.
+    pub(crate) fn refused(&self, node: u64, reason: &str) {
+        // Each run has another directory.
+        let reason = reason.replace(&*self.directory.to_string_lossy(), "");
+        self.note(&format_args!("n{node} refuses to start: {reason}"));
+        let mut state = self.state();
+        if state.refused.insert(node) && state.damaged != Some(node) {
+            state.violated(format!("node {node} refuses undamaged files: {reason}"));
+        }
     }
 
     pub(crate) fn applied(&self, node: u64, entry: &AppliedEntry<'_>) {

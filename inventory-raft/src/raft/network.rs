@@ -546,7 +546,7 @@ async fn snapshot(
         .into_data_stream()
         .map(|chunk| chunk.map_err(io::Error::other));
     let snapshot = server.snapshots.receive(chunks).await.map_err(|error| {
-        tracing::error!(%error, "cannot use the leader's snapshot. If it is damaged, `inventoryctl snapshot save` replaces it");
+        tracing::error!(%error, "cannot use the leader's snapshot. If it is damaged, the leader writes a new one");
         failed(error)
     })?;
     let snapshot = SnapshotOf { meta, snapshot };

@@ -161,7 +161,7 @@ pub(crate) struct RaftNode {
     pub(super) changing: Arc<tokio::sync::Mutex<()>>,
     pub(super) view: watch::Receiver<Arc<View>>,
     started: time::Instant,
-    snapshots: SnapshotDir,
+    pub(super) snapshots: SnapshotDir,
     checkpointer: Mutex<Option<Checkpointer>>,
     pub(super) contacts: Contacts,
     /// `None` until this node has led.

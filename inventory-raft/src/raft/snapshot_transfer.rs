@@ -4,7 +4,7 @@
 //! quorum needs this peer, and the snapshot itself delays the heartbeats on a slow link, a transfer
 //! that began again each time would never end.
 
-use std::io;
+use std::{io, sync::atomic::Ordering};
 
 use openraft::{
     error::{ReplicationClosed, StreamingError, Unreachable},
@@ -43,6 +43,7 @@ impl SnapshotTransfer {
     where
         F: Future<Output = io::Result<SnapshotResponse<TypeConfig>>> + Send + 'static,
     {
+        let is_suspect = snapshot.snapshot.is_suspect.clone();
         if self.running.is_empty() || self.last_log_id != snapshot.meta.last_log_id {
             // The peer may refuse this snapshot every time, so a retry does not delay the next one.
             if std::mem::replace(&mut self.is_retry, true) {
@@ -56,6 +57,7 @@ impl SnapshotTransfer {
             biased;
             Some(joined) = self.running.join_next() => {
                 let sent = joined.map_err(io::Error::other).flatten();
+                is_suspect.fetch_or(sent.is_err(), Ordering::Relaxed);
                 sent.map_err(|error| StreamingError::Unreachable(Unreachable::new(&error)))
             }
             closed = cancel => Err(StreamingError::Closed(closed)),

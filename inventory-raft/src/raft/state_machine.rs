@@ -240,7 +240,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
     ) -> Result<(), io::Error> {
         let received = snapshot.clone();
         let new = background::run_blocking(move || received.load()).await?;
-        self.snapshots.keep(&snapshot.path, meta.last_log_id)?;
+        self.snapshots.keep(&snapshot.path, meta)?;
         let old = {
             let mut applied = self.shared.write();
             self.shared.feed.restart(new.index());

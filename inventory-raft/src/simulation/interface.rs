@@ -1,28 +1,51 @@
 //! The disk and the network that a simulation gives to a node, and what it sees of the node.
 
-use std::io;
+use std::{
+    io,
+    path::{Path, PathBuf},
+};
 
 use bytes::Bytes;
 use futures_util::{future::BoxFuture, stream::BoxStream};
 
-use crate::ledger::{Command, Inventory, LogTime, Outcome};
+use crate::{
+    ledger::{Command, Inventory, LogTime, Outcome},
+    storage,
+};
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum RecordKind {
-    Vote,
-    Log,
-}
-
-/// Runs when a record and all earlier ones are synced, or when the sync has failed.
+/// Runs when the log is synced, or when the sync has failed.
 pub type Synced = Box<dyn FnOnce(io::Result<()>) + Send>;
 
-/// A simulated disk with one append-only file.
+/// The simulated disk of a log.
 pub trait Journal: Send + Sync + 'static {
-    /// All records, oldest first.
-    fn records(&self) -> Vec<Bytes>;
-    /// Writes all records again, so that the next sync covers them although an earlier one failed.
-    fn rewrite(&self);
-    fn append(&self, kind: RecordKind, record: Bytes, synced: Synced);
+    /// The node has accepted its files, and starts with this vote.
+    fn opened(&self, vote: Option<StoredVote>) -> io::Result<()>;
+    /// The node adds these entries to its log. Each has a hash of its content.
+    fn appended(&self, entries: &[(Position, [u8; 32])]);
+    /// Injects a bug: the node does not write its votes.
+    fn drops_votes(&self) -> bool;
+    /// Syncs the log up to the position `end`.
+    fn sync(&self, end: u64, synced: Synced);
+}
+
+/// The files in a data directory.
+#[derive(Debug)]
+pub struct Files {
+    /// In their order, each with the position of its first byte in the log.
+    pub log: Vec<(u64, PathBuf)>,
+    pub snapshot: Option<PathBuf>,
+    /// Records how much of the log is synced.
+    pub mark: PathBuf,
+}
+
+impl Files {
+    pub fn of(data_dir: &Path) -> io::Result<Self> {
+        Ok(Self {
+            log: storage::log_files(data_dir)?,
+            snapshot: storage::newest_path(data_dir)?,
+            mark: data_dir.join(storage::MARK_FILE),
+        })
+    }
 }
 
 /// A request of one node to another.

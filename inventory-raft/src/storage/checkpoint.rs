@@ -17,6 +17,8 @@ use super::{
 };
 use crate::ledger::StoredPage;
 
+pub(super) const DIRECTORY: &str = "state";
+
 /// This file exists from a clean stop to the next start.
 const CLEAN_MARKER: &str = "clean";
 
@@ -34,6 +36,11 @@ pub(crate) struct CheckpointStore {
 pub(super) struct Stored {
     pub(super) meta: Vec<u8>,
     pub(super) pages: Vec<StoredPage>,
+}
+
+/// Returns true if the node stopped cleanly, and so has a complete checkpoint.
+pub(super) fn exists(data_dir: &Path) -> bool {
+    data_dir.join(DIRECTORY).join(CLEAN_MARKER).exists()
 }
 
 fn open_database(path: &Path) -> io::Result<sled::Db> {

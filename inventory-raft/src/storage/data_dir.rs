@@ -1,5 +1,5 @@
 //! The identity and the lock of a data directory. A directory belongs to one node of one cluster,
-//! and one process at a time uses it.
+//! and one process at a time uses it. It opens only if it has everything that the node acknowledged.
 
 use std::{
     fs::{self, File},
@@ -11,7 +11,15 @@ use std::{
 use serde::{Deserialize, Serialize};
 use uuid::Uuid;
 
-use super::files;
+use super::{
+    checkpoint,
+    damage::{damaged, missing},
+    files, known_peers,
+    log_check::CheckedLog,
+    log_store, snapshot_dir, sync_mark,
+};
+
+const IDENTITY_FILE: &str = "identity.json";
 
 /// Version of the disk format. Raise it with every change that an older release cannot read.
 const FORMAT_VERSION: u32 = 4;
@@ -28,6 +36,15 @@ struct Identity {
     /// A random id. A node that lost its directory gets another one, so the other nodes notice the
     /// loss.
     directory: Uuid,
+    /// Earlier releases write none. A directory that has it also has a sync mark.
+    checksum: Option<u32>,
+}
+
+impl Identity {
+    fn expected_checksum(&self) -> u32 {
+        let fields = format!("{} {} {}", self.cluster_id, self.node_id, self.directory);
+        crc32fast::hash(fields.as_bytes())
+    }
 }
 
 /// The part that all formats have in common.
@@ -56,10 +73,17 @@ pub(crate) enum DataDirError {
     OlderFormat { path: PathBuf, found: u32 },
     #[error("another process uses {path}. Stop it first")]
     InUse { path: PathBuf },
-    #[error("{path} is not a valid identity file")]
-    Malformed { path: PathBuf },
+    #[error("cannot read the log or the state: {0}")]
+    Unreadable(io::Error),
     #[error("{path}: {source}")]
     Io { path: PathBuf, source: io::Error },
+}
+
+#[cfg(any(test, feature = "simulation"))]
+impl DataDirError {
+    pub(crate) fn is_damage(&self) -> bool {
+        matches!(self, Self::Unreadable(error) if super::damage::is_damage(error))
+    }
 }
 
 /// Holds the lock of the directory until it is dropped.
@@ -72,7 +96,7 @@ pub(crate) struct DataDir {
 impl DataDir {
     /// Locks the directory of a stopped node. Also returns the id of its cluster.
     pub(super) fn open_existing(directory: &Path) -> Result<(Self, String), DataDirError> {
-        let path = directory.join("identity.json");
+        let path = directory.join(IDENTITY_FILE);
         let bytes = fs::read(&path).map_err(|source| DataDirError::Io {
             path: path.clone(),
             source,
@@ -83,15 +107,15 @@ impl DataDir {
     }
 
     /// Locks the directory, and checks that it belongs to this node. An empty directory becomes
-    /// this node's.
+    /// this node's. A damaged one stays as it is.
     pub(crate) fn open(
         directory: &Path,
         cluster_id: &str,
         node_id: u64,
     ) -> Result<Self, DataDirError> {
-        let path = directory.join("identity.json");
+        let path = directory.join(IDENTITY_FILE);
         let io_error = |source| DataDirError::Io {
-            path: path.clone(),
+            path: directory.to_owned(),
             source,
         };
         // The log contains the names and addresses of shoppers.
@@ -104,11 +128,8 @@ impl DataDir {
         lock.try_lock().map_err(|_| DataDirError::InUse {
             path: directory.to_owned(),
         })?;
-        let known = match fs::read(&path) {
-            Ok(bytes) => Some(parse(&bytes, &path)?),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => None,
-            Err(source) => return Err(io_error(source)),
-        };
+        let known = files::read_if_exists(&path).map_err(DataDirError::Unreadable)?;
+        let known = known.map(|bytes| parse(&bytes, &path)).transpose()?;
         if let Some(Identity {
             cluster_id: other,
             node_id: id,
@@ -122,16 +143,24 @@ impl DataDir {
                 node_id: *id,
             });
         }
+        let log = check_files(directory, known.as_ref()).map_err(DataDirError::Unreadable)?;
+        let end = log.end;
+        log.repair(directory).map_err(io_error)?;
+        sync_mark::create(directory, end).map_err(io_error)?;
         let id = known
             .as_ref()
             .map_or_else(Uuid::new_v4, |known| known.directory);
-        if known.is_none_or(|known| known.format_version < FORMAT_VERSION) {
-            let ours = Identity {
+        if known
+            .is_none_or(|known| known.format_version < FORMAT_VERSION || known.checksum.is_none())
+        {
+            let mut ours = Identity {
                 cluster_id: cluster_id.to_owned(),
                 node_id,
                 format_version: FORMAT_VERSION,
                 directory: id,
+                checksum: None,
             };
+            ours.checksum = Some(ours.expected_checksum());
             let text = serde_json::to_vec_pretty(&ours)
                 .map_err(io::Error::from)
                 .map_err(io_error)?;
@@ -141,15 +170,53 @@ impl DataDir {
     }
 }
 
-fn parse(bytes: &[u8], path: &Path) -> Result<Identity, DataDirError> {
-    let malformed = |_| DataDirError::Malformed {
-        path: path.to_owned(),
+/// Checks that the node has lost nothing, and changes no file.
+///
+/// A first start writes the mark, the identity and the log in this order, and the rest later. So a
+/// crash never leaves a file without those before it.
+fn check_files(directory: &Path, identity: Option<&Identity>) -> io::Result<CheckedLog> {
+    let synced = sync_mark::read(directory)?;
+    let log = CheckedLog::read(directory, synced.unwrap_or(0))?;
+    known_peers::load(directory)?;
+    let has_checkpoint = checkpoint::exists(directory);
+    let has_run = has_checkpoint
+        || directory.join(known_peers::FILE).exists()
+        || snapshot_dir::newest_path(directory)?.is_some();
+    let lost = match (identity, synced) {
+        (None, _) if has_run || log.end > 0 => Some(IDENTITY_FILE),
+        (Some(identity), None) if identity.checksum.is_some() => Some(sync_mark::FILE),
+        (Some(_), None) if has_run && log.end == 0 => Some(log_store::DIRECTORY),
+        _ => None,
     };
+    if let Some(name) = lost {
+        return Err(missing(&directory.join(name)));
+    }
+    // A checkpoint has all that the snapshot has, and replaces a damaged one.
+    if !has_checkpoint {
+        snapshot_dir::check(directory, log.purged)?;
+    }
+    Ok(log)
+}
+
+fn parse(bytes: &[u8], path: &Path) -> Result<Identity, DataDirError> {
+    let malformed = |error| DataDirError::Unreadable(damaged(path, error));
     let Format {
         format_version: found,
     } = serde_json::from_slice(bytes).map_err(malformed)?;
     match found {
-        OLDEST_FORMAT..=FORMAT_VERSION => serde_json::from_slice(bytes).map_err(malformed),
+        OLDEST_FORMAT..=FORMAT_VERSION => {
+            let identity: Identity = serde_json::from_slice(bytes).map_err(malformed)?;
+            if identity
+                .checksum
+                .is_some_and(|checksum| checksum != identity.expected_checksum())
+            {
+                return Err(DataDirError::Unreadable(damaged(
+                    path,
+                    "its checksum is wrong",
+                )));
+            }
+            Ok(identity)
+        }
         0..OLDEST_FORMAT => Err(DataDirError::OlderFormat {
             path: path.to_owned(),
             found,

@@ -24,9 +24,31 @@ pub(super) fn sync_tree(directory: &Path) -> io::Result<()> {
     sync_dir(directory)
 }
 
-/// Lists the files with this extension, in the order of their names.
+/// Adds the path to the message of an error.
+pub(super) fn naming(path: &Path, error: &io::Error) -> io::Error {
+    io::Error::new(error.kind(), format!("{}: {error}", path.display()))
+}
+
+fn if_exists<T>(result: io::Result<T>) -> io::Result<Option<T>> {
+    match result {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+        result => result.map(Some),
+    }
+}
+
+pub(super) fn read(path: &Path) -> io::Result<Vec<u8>> {
+    fs::read(path).map_err(|error| naming(path, &error))
+}
+
+pub(super) fn read_if_exists(path: &Path) -> io::Result<Option<Vec<u8>>> {
+    if_exists(read(path))
+}
+
+/// Lists the files with this extension, in the order of their names. A missing directory has none.
 pub(super) fn list(directory: &Path, extension: &str) -> io::Result<Vec<PathBuf>> {
-    let mut files = fs::read_dir(directory)?
+    let mut files = if_exists(fs::read_dir(directory))?
+        .into_iter()
+        .flatten()
         .map(|file| Ok(file?.path()))
         .collect::<io::Result<Vec<_>>>()?;
     files.retain(|path| path.extension().is_some_and(|found| found == extension));

@@ -6,7 +6,7 @@
 
 use std::{
     collections::BTreeMap,
-    fs, io,
+    io,
     path::{Path, PathBuf},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
@@ -14,9 +14,14 @@ use std::{
 use tokio::sync::watch;
 use uuid::Uuid;
 
-use super::files;
+use super::{damage::damaged, files};
 
-const FILE: &str = "peers.json";
+pub(super) const FILE: &str = "peers.json";
+
+/// Shows damage to [`FILE`], which would make this node refuse and so stop a healthy peer. Earlier
+/// releases accept no checksum in that file. They add peers only there, and so does a crash between
+/// the two writes.
+const COPY: &str = "peers.copy";
 
 /// Node ids in the file. A cluster uses far fewer in its life.
 const MAX_PEERS: usize = 1_024;
@@ -46,7 +51,7 @@ pub(crate) enum RegisterError {
 pub(crate) struct KnownPeers {
     /// Node id and data directory of this node.
     pub(crate) ours: (u64, Uuid),
-    path: PathBuf,
+    data_dir: PathBuf,
     known: Mutex<BTreeMap<u64, Uuid>>,
     /// Held while the file is written.
     writing: Mutex<()>,
@@ -54,19 +59,44 @@ pub(crate) struct KnownPeers {
     rejection: watch::Sender<Option<String>>,
 }
 
+fn read(path: &Path) -> io::Result<BTreeMap<u64, Uuid>> {
+    match files::read_if_exists(path)? {
+        Some(bytes) => serde_json::from_slice(&bytes).map_err(|error| damaged(path, error)),
+        None => Ok(BTreeMap::new()),
+    }
+}
+
+fn write(path: &Path, known: &BTreeMap<u64, Uuid>) -> io::Result<()> {
+    files::replace(path, &serde_json::to_vec_pretty(known)?)
+}
+
+/// Reads and checks the known peers, and changes nothing.
+pub(super) fn load(data_dir: &Path) -> io::Result<BTreeMap<u64, Uuid>> {
+    let path = data_dir.join(FILE);
+    let known = read(&path)?;
+    for (id, directory) in read(&data_dir.join(COPY))? {
+        if known.get(&id) != Some(&directory) {
+            return Err(damaged(
+                &path,
+                format_args!("it differs from {COPY} for node {id}"),
+            ));
+        }
+    }
+    Ok(known)
+}
+
 impl KnownPeers {
     pub(crate) fn open(data_dir: &Path, node_id: u64, directory: Uuid) -> io::Result<Self> {
-        let path = data_dir.join(FILE);
-        let known = match fs::read(&path) {
-            Ok(bytes) => serde_json::from_slice(&bytes)?,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => BTreeMap::new(),
-            Err(error) => return Err(error),
-        };
+        let known = load(data_dir)?;
+        let copy = data_dir.join(COPY);
+        if read(&copy)? != known {
+            write(&copy, &known)?;
+        }
         let known = Mutex::new(known);
         let ours = (node_id, directory);
         Ok(Self {
             ours,
-            path,
+            data_dir: data_dir.to_owned(),
             known,
             writing: Mutex::default(),
             rejection: watch::Sender::default(),
@@ -116,10 +146,9 @@ impl KnownPeers {
             return Err(RegisterError::TooMany);
         }
         known.insert(id, given);
-        files::replace(
-            &self.path,
-            &serde_json::to_vec_pretty(&known).map_err(io::Error::from)?,
-        )?;
+        for file in [FILE, COPY] {
+            write(&self.data_dir.join(file), &known)?;
+        }
         *self.known() = known;
         Ok(())
     }

@@ -32,14 +32,25 @@ impl<T: Format> Encode for Coded<T> {
 }
 
 impl<T: Format> Decode for Coded<T> {
+    /// Fails with `UnexpectedEof` only if the input is the beginning of a value of this length. So
+    /// a damaged length that points beyond the file does not look like a torn write.
     fn decode<R: Read>(mut input: R) -> Result<Self, io::Error> {
         let mut length = [0; 4];
         input.read_exact(&mut length)?;
         let length = checked(u32::from_be_bytes(length) as usize)?;
-        let mut bytes = vec![0; length as usize];
-        input.read_exact(&mut bytes)?;
-        postcard::from_bytes(&bytes)
-            .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error))
+        let mut bytes = Vec::with_capacity(length as usize);
+        let is_short = input.take(length.into()).read_to_end(&mut bytes)? < length as usize;
+        match postcard::take_from_bytes(&bytes) {
+            Ok((value, [])) if !is_short => Ok(value),
+            Ok(_) => Err(io::Error::new(
+                io::ErrorKind::InvalidData,
+                "a log value is shorter than its length",
+            )),
+            Err(postcard::Error::DeserializeUnexpectedEnd) if is_short => {
+                Err(io::ErrorKind::UnexpectedEof.into())
+            }
+            Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, error)),
+        }
     }
 }
 

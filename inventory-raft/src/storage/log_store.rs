@@ -17,14 +17,20 @@ use openraft::{
     storage::{IOFlushed, LogState, RaftLogStorage},
     type_config::TypeConfigExt,
 };
-use raft_log::{Callback, Config, RaftLog, Types, api::raft_log_writer::RaftLogWriter};
+use raft_log::{
+    Callback, Config, RaftLog, RaftLogRecord, Types, api::raft_log_writer::RaftLogWriter,
+    codeq::Span,
+};
 
 use super::{
-    files,
+    damage::damaged,
     format::Coded,
     limits::{LOG_CACHE_BYTES, LOG_FILE_BYTES, LOG_FILE_RECORDS, MAX_APPEND_BYTES},
     raft_types::{LogEntry, LogId, Payload, TypeConfig, Vote},
+    sync_mark::SyncMark,
 };
+
+pub(super) const DIRECTORY: &str = "log";
 
 /// Longest wait of a committed index for the next entry, which is written with it.
 const COMMITTED_DELAY: Duration = Duration::from_millis(100);
@@ -53,6 +59,8 @@ impl Types for LogTypes {
     }
 }
 
+pub(super) type Record = RaftLogRecord<LogTypes>;
+
 fn payload_bytes(payload: &Payload) -> u64 {
     match payload {
         Payload::Normal(entry) => 128 + entry.len() as u64,
@@ -60,37 +68,54 @@ fn payload_bytes(payload: &Payload) -> u64 {
     }
 }
 
-/// Reports that a write is synced. Has the time of the write, for a metric.
-pub(crate) struct Flushed(IOFlushed<TypeConfig>, Instant);
+/// Reports that a write is synced.
+pub(crate) struct Flushed {
+    done: IOFlushed<TypeConfig>,
+    began: Instant,
+    /// The position in the log after the write.
+    end: u64,
+    mark: Arc<SyncMark>,
+}
 
 impl Callback for Flushed {
     fn send(self, result: Result<(), io::Error>) {
-        metrics::histogram!("inventory_log_sync_duration_seconds").record(self.1.elapsed());
-        if let Err(error) = &result {
-            tracing::error!(%error, "cannot sync the log, so this node stops");
+        metrics::histogram!("inventory_log_sync_duration_seconds").record(self.began.elapsed());
+        match &result {
+            Ok(()) => self.mark.advance(self.end),
+            Err(error) => tracing::error!(%error, "cannot sync the log, so this node stops"),
         }
-        self.0.io_completed(result);
+        self.done.io_completed(result);
     }
 }
+
+/// A simulation decides when the log is synced up to a position.
+#[cfg(feature = "simulation")]
+type SimulatedSync = Arc<dyn Fn(u64, Flushed) + Send + Sync>;
 
 /// openraft's core writes to the log, and its replication tasks read from it.
 #[derive(Clone)]
 pub(crate) struct LogStore {
     log: Arc<Mutex<RaftLog<LogTypes>>>,
-    max_read: Duration,
+    mark: Arc<SyncMark>,
+    pub(crate) max_read: Duration,
+    #[cfg(feature = "simulation")]
+    pub(crate) simulated_sync: Option<SimulatedSync>,
 }
 
 impl LogStore {
-    /// Opens the log, and removes an incomplete record at its end. This node never acknowledged
-    /// that record.
+    /// Opens a log that [`super::DataDir::open`] has checked.
     pub(crate) fn open(data_dir: &Path) -> io::Result<Self> {
-        let directory = &data_dir.join("log");
+        Self::with_files_of(LOG_FILE_RECORDS, data_dir)
+    }
+
+    /// Opens a log that begins a new file after this many records.
+    pub(crate) fn with_files_of(records: usize, data_dir: &Path) -> io::Result<Self> {
+        let directory = &data_dir.join(DIRECTORY);
         fs::create_dir_all(directory)?;
-        copy_last_records(directory)?;
         let mut config = Config::new(directory.display());
         config.wal.chunk_max_size = Some(LOG_FILE_BYTES);
-        config.wal.chunk_max_records = Some(LOG_FILE_RECORDS);
-        config.wal.truncate_incomplete_record = Some(true);
+        config.wal.chunk_max_records = Some(records);
+        config.wal.truncate_incomplete_record = Some(false);
         // The batcher already collects commands in entries, so a wait for more entries only delays
         // them.
         config.wal.flush_batch_wait = Some(Duration::ZERO);
@@ -98,21 +123,60 @@ impl LogStore {
         let log = RaftLog::open(Arc::new(config))?;
         Ok(Self {
             log: Arc::new(Mutex::new(log)),
+            mark: SyncMark::start(data_dir),
             max_read: MAX_READ,
+            #[cfg(feature = "simulation")]
+            simulated_sync: None,
         })
     }
 
-    /// Makes an empty log for a node that starts from a snapshot. Its first election has a later term.
-    pub(super) async fn begin_in_term(data_dir: &Path, term: u64, node_id: u64) -> io::Result<()> {
-        let vote = Vote::new(term, node_id);
-        Self::open(data_dir)?.save_vote(&vote).await
+    /// Makes an empty log for a node that starts from a snapshot, which has the entries up to `last`.
+    /// Its first election has a later term than `vote`.
+    pub(super) async fn begin_after(
+        data_dir: &Path,
+        last: Option<LogId>,
+        vote: Vote,
+    ) -> io::Result<()> {
+        let begin = |log: &mut RaftLog<LogTypes>| {
+            log.save_vote(Coded(vote))?;
+            last.map_or(Ok(()), |last| log.purge(Coded(last)).map(drop))
+        };
+        Self::open(data_dir)?.synced(begin).await
+    }
+
+    /// Deletes the files of a purge whose simulated sync is complete.
+    #[cfg(feature = "simulation")]
+    pub(crate) fn delete_purged_files(&self) -> io::Result<()> {
+        self.lock().flush(true, None)
     }
 
     fn lock(&self) -> MutexGuard<'_, RaftLog<LogTypes>> {
         self.log.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Writes, and waits for the sync.
+    /// Begins to sync the log, which ends at the position `end`.
+    fn flush(
+        &self,
+        log: &mut RaftLog<LogTypes>,
+        end: u64,
+        done: IOFlushed<TypeConfig>,
+    ) -> io::Result<()> {
+        self.mark.ensure_works()?;
+        let flushed = Flushed {
+            done,
+            began: Instant::now(),
+            end,
+            mark: self.mark.clone(),
+        };
+        #[cfg(feature = "simulation")]
+        if let Some(sync) = &self.simulated_sync {
+            sync(end, flushed);
+            return Ok(());
+        }
+        log.flush(true, Some(flushed))
+    }
+
+    /// Writes, and waits for the sync and the mark. Only rare writes can afford both.
     async fn synced(
         &self,
         write: impl FnOnce(&mut RaftLog<LogTypes>) -> io::Result<()> + Send,
@@ -121,14 +185,13 @@ impl LogStore {
         {
             let mut log = self.lock();
             write(&mut log)?;
-            log.flush(
-                true,
-                Some(Flushed(IOFlushed::signal(sender), Instant::now())),
-            )?;
+            let end = log.stat().open_chunk.global_end;
+            self.flush(&mut log, end, IOFlushed::signal(sender))?;
         }
         synced
             .await
-            .map_err(|_| io::Error::other("the log's writer has stopped"))?
+            .map_err(|_| io::Error::other("the log's writer has stopped"))??;
+        self.mark.clone().write().await
     }
 }
 
@@ -145,43 +208,25 @@ async fn write_later(log: Weak<Mutex<RaftLog<LogTypes>>>) {
         .flush(false, None);
 }
 
-/// Copies the last log file that has records, and syncs the copy.
-///
-/// After a kill or a failed sync, the end of the log may exist only in the page cache. Raft
-/// acknowledges these entries to a leader without writing them again, and a power cut would then
-/// lose them. Another sync of the same file does not help: after a failed one, Linux considers the
-/// data as written.
-///
-/// The earlier files are synced, because the library writes the first record of a file only after
-/// it has synced the previous one. But it creates the new file before that, so empty files may
-/// follow the last records.
-fn copy_last_records(directory: &Path) -> io::Result<()> {
-    for path in files::list(directory, "wal")?.iter().rev() {
-        let records = fs::read(path)?;
-        if !records.is_empty() {
-            return files::replace(path, &records);
-        }
-    }
-    Ok(())
-}
-
 /// Begins a new file by filling the current one with votes. The library deletes only whole files,
 /// so purged entries would otherwise stay on the disk of a quiet shop for months.
 fn finish_file(log: &mut RaftLog<LogTypes>) -> io::Result<()> {
     let Some(vote) = log.log_state().vote().cloned() else {
         return Ok(());
     };
-    for _ in log.stat().open_chunk.records_count..LOG_FILE_RECORDS as u64 {
+    for _ in log.stat().open_chunk.records_count..log.config().wal.chunk_max_records() as u64 {
         log.save_vote(vote.clone())?;
     }
     Ok(())
 }
 
-fn entry((log_id, payload): (Coded<LogId>, Coded<Payload>)) -> LogEntry {
-    LogEntry {
-        log_id: log_id.0,
-        payload: payload.0,
-    }
+/// Old entries come from the disk. If one has a wrong checksum, openraft stops, and so does the
+/// process.
+fn read(log: &RaftLog<LogTypes>, from: u64, to: u64) -> impl Iterator<Item = io::Result<LogEntry>> {
+    log.read(from, to).map(move |read| match read {
+        Ok((Coded(log_id), Coded(payload))) => Ok(LogEntry { log_id, payload }),
+        Err(error) => Err(damaged(Path::new(&log.config().wal.dir), error)),
+    })
 }
 
 /// The entries from `start` that fit into one append request, but at least one. Stops reading after
@@ -189,7 +234,7 @@ fn entry((log_id, payload): (Coded<LogId>, Coded<Payload>)) -> LogEntry {
 ///
 /// Returns no entries if the one at `start` is deleted. openraft may still ask for it, in a request
 /// that it has given up. It would then send the later entries to a follower that lacks this one.
-pub(crate) fn limit_append(
+fn limit_append(
     start: u64,
     entries: impl Iterator<Item = io::Result<LogEntry>>,
     time: Duration,
@@ -229,10 +274,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
             Bound::Excluded(to) => *to,
             Bound::Unbounded => u64::MAX,
         };
-        self.lock()
-            .read(from, to)
-            .map(|read| read.map(entry))
-            .collect()
+        read(&self.lock(), from, to).collect()
     }
 
     async fn read_vote(&mut self) -> Result<Option<Vote>, io::Error> {
@@ -244,11 +286,7 @@ impl RaftLogReader<TypeConfig> for LogStore {
         start: u64,
         end: u64,
     ) -> Result<Vec<LogEntry>, io::Error> {
-        let limited = limit_append(
-            start,
-            self.lock().read(start, end).map(|read| read.map(entry)),
-            self.max_read,
-        )?;
+        let limited = limit_append(start, read(&self.lock(), start, end), self.max_read)?;
         if (limited.len() as u64) < end - start {
             // openraft asks for the rest at once. Let waiting appends go first.
             tokio::task::yield_now().await;
@@ -316,8 +354,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
             .map(|entry| (Coded(entry.log_id), Coded(entry.payload)))
             .collect();
         let mut log = self.lock();
-        log.append(entries)?;
-        log.flush(true, Some(Flushed(callback, Instant::now())))
+        let end = log.append(entries)?.end().0;
+        self.flush(&mut log, end, callback)
     }
 
     async fn truncate_after(&mut self, last_log_id: Option<LogId>) -> Result<(), io::Error> {
@@ -340,8 +378,6 @@ impl RaftLogStorage<TypeConfig> for LogStore {
 
 #[cfg(test)]
 mod tests {
-    use std::os::unix::fs::MetadataExt;
-
     use super::*;
 
     fn blank(index: u64) -> LogEntry {
@@ -377,31 +413,6 @@ mod tests {
         log.purge(blank(1).log_id).await.unwrap();
         assert_eq!(log.limited_get_log_entries(1, 3).await.unwrap(), []);
         assert_eq!(log.limited_get_log_entries(2, 3).await.unwrap(), [blank(2)]);
-    }
-
-    #[test]
-    fn the_start_copies_the_last_records_although_an_empty_file_follows() {
-        let folder = tempfile::tempdir().unwrap();
-        let files = [("1.wal", "synced"), ("2.wal", "last"), ("3.wal", "")]
-            .map(|(name, text)| (folder.path().join(name), text));
-        files
-            .iter()
-            .for_each(|(path, text)| fs::write(path, text).unwrap());
-        let inodes = || {
-            files
-                .each_ref()
-                .map(|(path, _)| fs::metadata(path).unwrap().ino())
-        };
-        let before = inodes();
-        copy_last_records(folder.path()).unwrap();
-        let after = inodes();
-        assert_eq!(
-            [0, 1, 2].map(|at| before[at] == after[at]),
-            [true, false, true]
-        );
-        files
-            .iter()
-            .for_each(|(path, text)| assert_eq!(fs::read_to_string(path).unwrap(), *text));
     }
 
     #[tokio::test(start_paused = true)]

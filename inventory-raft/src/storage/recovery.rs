@@ -6,7 +6,7 @@ use std::{
     path::Path,
 };
 
-use super::{Applied, CheckpointStore, Coded, SnapshotDir};
+use super::{Applied, CheckpointStore, Coded, SnapshotDir, checkpoint};
 use crate::ledger::Inventory;
 
 /// Loads the checkpoint after a clean stop, and otherwise the newest snapshot. Raft then replays
@@ -15,7 +15,7 @@ pub(crate) fn recover(
     data_dir: &Path,
     snapshots: &SnapshotDir,
 ) -> io::Result<(Applied, CheckpointStore)> {
-    let directory = data_dir.join("state");
+    let directory = data_dir.join(checkpoint::DIRECTORY);
     // sled may panic if its files are damaged.
     let opened = catch_unwind(AssertUnwindSafe(|| open_checkpoint(&directory)));
     let (store, stored) = match opened.unwrap_or_else(|_| Err(io::Error::other("sled panicked"))) {
@@ -26,18 +26,31 @@ pub(crate) fn recover(
             open_checkpoint(&directory)?
         }
     };
-    let newest = snapshots.newest().map_err(io::Error::other)?;
-    let snapshot_index = newest
-        .and_then(|(_, meta)| meta.last_log_id)
-        .map_or(0, |last| last.index);
+    let snapshot_index = snapshots.newest_index()?;
     if let Some(applied) = stored.filter(|applied| applied.index() >= snapshot_index) {
         tracing::info!(
             index = applied.index(),
             "loaded the checkpoint of a clean stop"
         );
+        if let Err(error) = repair_snapshot(snapshots, &applied) {
+            // The checkpoint is the only copy, so the next start needs it too.
+            store.close()?;
+            return Err(error);
+        }
         return Ok((applied, store));
     }
     Ok((newest_snapshot(snapshots)?, store))
+}
+
+/// Replaces a damaged snapshot, because a start after a crash has no checkpoint. openraft replaces a
+/// missing one.
+fn repair_snapshot(snapshots: &SnapshotDir, applied: &Applied) -> io::Result<()> {
+    if let Err(error) = snapshots.verify() {
+        tracing::error!(%error, "cannot read the snapshot; writing a new one from the checkpoint");
+        let frozen = applied.inventory.freeze();
+        snapshots.write(&frozen, &applied.used_node_ids, &applied.snapshot_meta())?;
+    }
+    Ok(())
 }
 
 fn open_checkpoint(directory: &Path) -> io::Result<(CheckpointStore, Option<Applied>)> {

@@ -8,7 +8,7 @@ use std::{
 };
 
 use super::{
-    DataDir, LogStore, Membership, PeerArg, SnapshotDir, members,
+    DataDir, LogStore, Membership, PeerArg, SnapshotDir, Vote, members,
     snapshot_file::{self, Inspected, SnapshotError},
 };
 
@@ -74,8 +74,12 @@ pub async fn restore(wanted: &Restore) -> Result<Inspected, RestoreError> {
     // an election, so it never reaches this one.
     let now_s = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
     let term = now_s.as_secs().max(found.term + 1);
-    LogStore::begin_in_term(data_dir, term, wanted.node_id)
-        .await
-        .map_err(io_error)?;
+    LogStore::begin_after(
+        data_dir,
+        applied.last_applied,
+        Vote::new(term, wanted.node_id),
+    )
+    .await
+    .map_err(io_error)?;
     Ok(found)
 }

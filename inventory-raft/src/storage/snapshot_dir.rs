@@ -5,7 +5,10 @@ use std::{
     fs, io,
     ops::Deref,
     path::{Path, PathBuf},
-    sync::{Arc, Mutex, PoisonError},
+    sync::{
+        Arc, Mutex, MutexGuard, PoisonError,
+        atomic::{AtomicBool, Ordering},
+    },
 };
 
 use bytes::Bytes;
@@ -15,11 +18,37 @@ use tokio_util::io::StreamReader;
 
 use super::{
     applied::Applied,
+    damage::{damage, damaged},
     files,
     raft_types::{LogId, SnapshotMeta},
     snapshot_file::{self, SnapshotError},
 };
 use crate::{background, ledger::Frozen};
+
+const DIRECTORY: &str = "snapshots";
+
+pub(crate) fn newest_path(data_dir: &Path) -> io::Result<Option<PathBuf>> {
+    Ok(files::list(&data_dir.join(DIRECTORY), "snapshot")?.pop())
+}
+
+/// Checks that the newest snapshot is intact, and has the entries up to `purged`. Changes nothing.
+pub(super) fn check(data_dir: &Path, purged: Option<LogId>) -> io::Result<()> {
+    let inspected = newest_path(data_dir)?.map(|path| snapshot_file::inspect(&path));
+    let last = match inspected.transpose() {
+        Ok(found) => found.map(|found| found.log_index),
+        Err(error @ SnapshotError::Io { .. }) => return Err(io::Error::other(error)),
+        Err(error) => return Err(damage(error)),
+    };
+    match purged {
+        Some(LogId { index, .. }) if last < Some(index) => Err(damaged(
+            &data_dir.join(DIRECTORY),
+            format_args!(
+                "it lacks the snapshot of the entries up to {index}, which the log no longer has"
+            ),
+        )),
+        _ => Ok(()),
+    }
+}
 
 /// The path of an unfinished snapshot. Deletes the file at the end, unless [`SnapshotDir::keep`]
 /// has renamed it. Otherwise, each transfer that breaks off would leave a large file until the next
@@ -52,6 +81,8 @@ pub(crate) struct SnapshotFile {
     _temporary: Option<Arc<TemporaryFile>>,
     /// Counts in [`SnapshotDir::is_sending`] until it is dropped.
     pub(crate) transfer: Option<watch::Receiver<()>>,
+    /// Set it if a transfer fails. See [`SnapshotDir::take_suspicion`].
+    pub(crate) is_suspect: Arc<AtomicBool>,
 }
 
 impl SnapshotFile {
@@ -61,6 +92,7 @@ impl SnapshotFile {
             received: Arc::default(),
             _temporary: None,
             transfer: None,
+            is_suspect: Arc::default(),
         }
     }
 
@@ -84,12 +116,16 @@ pub(crate) struct SnapshotDir {
     min_free: u64,
     /// Each running transfer to a peer has a receiver.
     transfers: watch::Sender<()>,
+    is_suspect: Arc<AtomicBool>,
+    /// The newest snapshot that this process has written or read.
+    known: Arc<Mutex<Option<SnapshotMeta>>>,
 }
 
 impl SnapshotDir {
     pub(crate) fn open(data_dir: &Path, min_free: u64) -> io::Result<Self> {
-        let directory = data_dir.join("snapshots");
+        let directory = data_dir.join(DIRECTORY);
         fs::create_dir_all(&directory)?;
+        files::sync_dir(data_dir)?;
         // An earlier process did not finish these files.
         for file in files::list(&directory, "tmp")? {
             fs::remove_file(file)?;
@@ -98,6 +134,8 @@ impl SnapshotDir {
             directory,
             min_free,
             transfers: watch::Sender::default(),
+            is_suspect: Arc::default(),
+            known: Arc::default(),
         })
     }
 
@@ -115,6 +153,7 @@ impl SnapshotDir {
     pub(crate) fn sent(&self, snapshot: SnapshotFile) -> SnapshotFile {
         SnapshotFile {
             transfer: Some(self.transfers.subscribe()),
+            is_suspect: self.is_suspect.clone(),
             ..snapshot
         }
     }
@@ -122,6 +161,19 @@ impl SnapshotDir {
     /// Returns true while openraft sends a snapshot to a peer.
     pub(crate) fn is_sending(&self) -> bool {
         self.transfers.receiver_count() > 0
+    }
+
+    /// Returns true if a transfer has failed since the last call. The reason may be a damaged file.
+    pub(crate) fn take_suspicion(&self) -> bool {
+        self.is_suspect.swap(false, Ordering::Relaxed)
+    }
+
+    /// Reads the whole newest snapshot, and checks it.
+    pub(crate) fn verify(&self) -> Result<(), SnapshotError> {
+        let newest = self.newest()?;
+        newest.map_or(Ok(()), |(file, _)| {
+            snapshot_file::inspect(&file.path).map(drop)
+        })
     }
 
     /// Saves, syncs and checks a snapshot from a peer, if it fits on the disk.
@@ -142,15 +194,15 @@ impl SnapshotDir {
     /// Checks a snapshot from a peer. openraft stops a node that cannot install a snapshot, so
     /// openraft must only get valid ones.
     pub(crate) async fn check(&self, file: TemporaryFile) -> io::Result<SnapshotFile> {
+        let unchecked = SnapshotFile::new(file.0.clone());
         let load = move || {
             let received = Arc::new(Mutex::new(Some(
                 snapshot_file::load(&file).map_err(io::Error::other)?,
             )));
             Ok(SnapshotFile {
-                path: file.0.clone(),
                 received,
                 _temporary: Some(Arc::new(file)),
-                transfer: None,
+                ..unchecked
             })
         };
         background::run_blocking(load).await
@@ -163,19 +215,21 @@ impl SnapshotDir {
         used_node_ids: &BTreeSet<u64>,
         meta: &SnapshotMeta,
     ) -> io::Result<SnapshotFile> {
+        fs::create_dir_all(&self.directory)?;
         let temporary = self.temporary();
         snapshot_file::write(&temporary, frozen, used_node_ids, meta, self.min_free)?;
-        self.keep(&temporary, meta.last_log_id)
+        self.keep(&temporary, meta)
     }
 
     /// Gives a complete file its final name, and deletes older snapshots.
-    pub(crate) fn keep(&self, temporary: &Path, last: Option<LogId>) -> io::Result<SnapshotFile> {
+    pub(crate) fn keep(&self, temporary: &Path, meta: &SnapshotMeta) -> io::Result<SnapshotFile> {
         let path = self.directory.join(format!(
             "{:020}.snapshot",
-            last.map_or(0, |last| last.index)
+            meta.last_log_id.map_or(0, |last| last.index)
         ));
         fs::rename(temporary, &path)?;
         files::sync_dir(&self.directory)?;
+        self.remember(meta);
         for older in files::list(&self.directory, "snapshot")?
             .into_iter()
             .filter(|file| *file < path)
@@ -185,8 +239,45 @@ impl SnapshotDir {
         Ok(SnapshotFile::new(path))
     }
 
+    fn known(&self) -> MutexGuard<'_, Option<SnapshotMeta>> {
+        self.known.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Returns false if a newer snapshot is known.
+    fn remember(&self, meta: &SnapshotMeta) -> bool {
+        let mut known = self.known();
+        let is_newest = known
+            .as_ref()
+            .is_none_or(|known| known.last_log_id <= meta.last_log_id);
+        if is_newest {
+            *known = Some(meta.clone());
+        }
+        is_newest
+    }
+
+    /// The last entry of the newest snapshot, or 0. It comes from the name, so the file may be damaged.
+    pub(super) fn newest_index(&self) -> io::Result<u64> {
+        let newest = files::list(&self.directory, "snapshot")?.pop();
+        let index = newest.and_then(|path| path.file_stem()?.to_str()?.parse().ok());
+        Ok(index.unwrap_or(0))
+    }
+
     /// The newest snapshot. Reads only its header.
+    ///
+    /// openraft would stop a running node whose snapshot is lost or unreadable, although the node can
+    /// write another one. So it gets [`Self::missing`], whose transfer fails.
     pub(crate) fn newest(&self) -> Result<Option<(SnapshotFile, SnapshotMeta)>, SnapshotError> {
+        let found = self.read_newest();
+        if let Ok(Some((_, meta))) = &found
+            && self.remember(meta)
+        {
+            return found;
+        }
+        let known = self.known().clone();
+        known.map_or(found, |meta| Ok(Some((self.missing(), meta))))
+    }
+
+    fn read_newest(&self) -> Result<Option<(SnapshotFile, SnapshotMeta)>, SnapshotError> {
         let io_error = |source| SnapshotError::Io {
             path: self.directory.clone(),
             source,

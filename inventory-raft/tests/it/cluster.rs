@@ -167,8 +167,9 @@ impl Cluster {
                 &format!("r{}", node.id),
                 "--cluster-id",
                 "test",
-                "--bootstrap",
             ])
+            // A later node joins the cluster.
+            .args((node.id <= 3).then_some("--bootstrap"))
             .args([
                 "--listen",
                 &node.client,
@@ -223,6 +224,15 @@ impl Cluster {
 
     pub(crate) fn data_of(&self, at: usize) -> &Path {
         &self.nodes[at].data
+    }
+
+    pub(crate) fn newest_file(&self, at: usize, folder: &str, extension: &str) -> PathBuf {
+        let files = std::fs::read_dir(self.data_of(at).join(folder)).unwrap();
+        files
+            .map(|file| file.unwrap().path())
+            .filter(|path| path.extension().is_some_and(|of| of == extension))
+            .max()
+            .unwrap()
     }
 
     /// Ends all nodes, each with `end`, and starts them again.

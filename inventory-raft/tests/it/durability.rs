@@ -3,7 +3,7 @@
 use std::{
     fs::{self, OpenOptions},
     io::Write,
-    path::{Path, PathBuf},
+    path::Path,
     sync::{
         Arc, Mutex,
         atomic::{AtomicBool, AtomicUsize, Ordering},
@@ -316,7 +316,7 @@ async fn a_node_removes_an_incomplete_record_at_the_end_of_its_log() {
         buyers.buy(30).await;
         let at = cluster.leader().await;
         cluster.kill(at);
-        append(&newest_log(&cluster, at), |log| match torn {
+        append(&cluster.newest_file(at, "log", "wal"), |log| match torn {
             Torn::Begun => vec![0; 3],
             // Every log file begins with a state record. Write it again without its last byte.
             Torn::Cut => log[..SHORTEST_STATE_RECORD - 1].to_vec(),
@@ -341,15 +341,6 @@ enum Torn {
     Zeros,
 }
 
-fn newest_log(cluster: &Cluster, at: usize) -> PathBuf {
-    let logs = fs::read_dir(cluster.data_of(at).join("log"))
-        .unwrap()
-        .map(|file| file.unwrap().path());
-    logs.filter(|path| path.extension().is_some_and(|of| of == "wal"))
-        .max()
-        .unwrap()
-}
-
 fn append(path: &Path, bytes: impl FnOnce(&[u8]) -> Vec<u8>) {
     let bytes = bytes(&fs::read(path).unwrap());
     OpenOptions::new()
@@ -367,7 +358,7 @@ async fn a_node_with_a_damaged_log_does_not_start_and_the_others_continue() {
     receive(&client, "cup", 5).await;
     let at = cluster.leader().await;
     cluster.kill(at);
-    append(&newest_log(&cluster, at), |_| vec![0xab; 57]);
+    append(&cluster.newest_file(at, "log", "wal"), |_| vec![0xab; 57]);
     cluster.start_node(at);
     cluster.wait_for_failure(at).await;
     let said = cluster.errors_of(at);

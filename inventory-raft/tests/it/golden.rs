@@ -1,9 +1,9 @@
 //! The bytes in logs and snapshots. Every release must be able to read those of the previous one.
 //!
 //! To change the format, increase `FORMAT_VERSION`, and run this test with `UPDATE_GOLDEN=1`. For
-//! each release, also replace `tests/previous-release`: `identity.json`, `log` and `snapshots` of
-//! node 1 of the cluster `test`. It received 10 cups, sold 3, reserved 3, took a snapshot in
-//! between, and was killed.
+//! each release, also replace `tests/previous-release`: `identity.json`, `synced`, `log` and
+//! `snapshots` of node 1 of the cluster `test`. It received 10 cups, sold 3, reserved 3, took a
+//! snapshot in between, and was killed.
 
 use std::{collections::HashSet, convert::Infallible, fmt::Write, fs, mem::discriminant};
 

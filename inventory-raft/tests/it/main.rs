@@ -6,6 +6,7 @@ mod architecture;
 mod bad_input;
 mod changes;
 mod cluster;
+mod damage;
 mod durability;
 mod failover;
 mod golden;

@@ -107,9 +107,18 @@ mod nightly {
             "a client got",
             "leaders went back",
             "but restarts with",
+            "refuses undamaged files",
             OWN_CHECKS,
         ];
         is_found(&[ENOUGH, "--bug=ack-before-sync"], &by);
+    }
+
+    #[test]
+    fn a_shortened_log_that_the_node_does_not_notice_is_found() {
+        is_found(
+            &[ENOUGH, "--bug=sync-not-recorded"],
+            &["but starts with", "but restarts with"],
+        );
     }
 
     #[test]
