@@ -200,14 +200,15 @@ impl Config {
             .as_deref()
             .zip(self.tls_key.as_deref())
             .or(acme.zip(acme));
+        let open = |(cert, key)| PublicTls::open(cert, key).map(PublicTls::reloading);
+        let files = files.map(open).transpose()?;
         // All edges have the key for guests' tokens, so shoppers can resume their TLS sessions in
         // another region.
-        let config = |(cert, key)| {
-            PublicTls::open(cert, key)?
-                .reloading()
-                .server_config(&PROTOCOLS, self.guest_key_file.as_deref())
-        };
-        let tls = files.map(config).transpose()?;
+        let config =
+            |files: &PublicTls| files.server_config(&PROTOCOLS, self.guest_key_file.as_deref());
+        let tls = files.as_ref().map(config).transpose()?;
+        let certificate =
+            files.map(|files| server::PublicCertificate::new(move || Some(files.current())));
         Ok(server::Settings {
             name: "edge",
             threads,
@@ -219,6 +220,7 @@ impl Config {
             stall_limit: self.stall_limit(),
             work,
             tls,
+            certificate,
         })
     }
 

@@ -76,7 +76,7 @@ pub async fn run(
     let mut settings =
         config.server(work.clone(), acme.as_ref().map(|acme| acme.file.as_path()))?;
     if let Some(acme) = &acme {
-        acme.select_by_name(&mut settings);
+        acme.select_by_name(&mut settings, config.shop_url.as_deref());
     }
     let https = config
         .tls_listen
@@ -160,6 +160,7 @@ pub async fn run(
         waiting_room: waiting_room.clone(),
         stock: stock.clone(),
         visits: Visits::default(),
+        certificate: settings.certificate.clone(),
     };
     let pages = PageCache::new(
         pages_bytes,

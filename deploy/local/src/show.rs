@@ -88,6 +88,8 @@ pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Resul
             "leader".to_owned()
         } else if process.pid.is_some() && pending.contains(&process.name) {
             "not ready".to_owned()
+        } else if process.kind == ProcessKind::Edge && process.pid.is_some() {
+            crate::doctor::https::certificate_problem(process).unwrap_or_default()
         } else {
             roles.remove(process.name.as_str()).unwrap_or_default()
         };

@@ -50,6 +50,12 @@ impl PublicTls {
         self
     }
 
+    /// The certificate that a new connection gets.
+    pub fn current(&self) -> Arc<CertifiedKey> {
+        let current = self.0.current.read();
+        current.unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
     /// Configures TLS 1.2 and 1.3 with these protocols, the preferred one first. Early data stays
     /// disabled, because an attacker could replay it. With the same `ticket_secret`, several
     /// servers can resume each other's sessions of TLS 1.3.
@@ -67,7 +73,7 @@ impl PublicTls {
             .map_err(unusable)?;
         let mut config = builder
             .with_no_client_auth()
-            .with_cert_resolver(Arc::new(Resolver(self.0.clone())));
+            .with_cert_resolver(Arc::new(self.clone()));
         config.ticketer = match ticket_secret {
             Some(secret) => Arc::new(SharedTickets::new(&read(secret)?)),
             None => Ticketer::new().map_err(unusable)?,
@@ -103,18 +109,8 @@ impl Reloadable for Inner {
     }
 }
 
-/// Presents the certificate that was loaded last.
-#[derive(Debug)]
-struct Resolver(Arc<Inner>);
-
-impl ResolvesServerCert for Resolver {
+impl ResolvesServerCert for PublicTls {
     fn resolve(&self, _: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
-        Some(
-            self.0
-                .current
-                .read()
-                .unwrap_or_else(PoisonError::into_inner)
-                .clone(),
-        )
+        Some(self.current())
     }
 }

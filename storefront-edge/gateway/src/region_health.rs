@@ -9,6 +9,7 @@ use axum::{
 };
 use http::{StatusCode, header};
 use serde_json::json;
+use storefront_edge_server::PublicCertificate;
 use storefront_service::{Readiness, jobs::Job};
 use storefront_tls::failover::{Report, is_drained};
 
@@ -22,6 +23,8 @@ const PUBLISH_INTERVAL: Duration = Duration::from_secs(1);
 enum RegionHealth {
     Sells,
     Drained,
+    /// Browsers refuse this edge, for this reason. Health checks of DNS ignore certificates.
+    BadCertificate(String),
     CannotSell {
         /// It may name internal addresses.
         reason: String,
@@ -46,6 +49,10 @@ impl RegionHealth {
             .collect();
         if is_drained(&reports, shop.region.as_str()) {
             return Self::Drained;
+        }
+        let certificate = shop.certificate.as_ref();
+        if let Some(reason) = certificate.and_then(PublicCertificate::problem) {
+            return Self::BadCertificate(reason);
         }
         let reasons = reports.iter().map(|report| report.cannot_sell.clone());
         // `None` is the least.
@@ -83,17 +90,23 @@ fn hears_several_regions(shop: &Storefront, reports: &[Report]) -> bool {
 
 /// Uses only what the probes know, so anybody may call it at any rate.
 pub async fn respond(State(shop): State<Arc<Storefront>>) -> Response {
-    let (code, status) = match RegionHealth::of(&shop) {
+    let health = RegionHealth::of(&shop);
+    let (code, status) = match health {
         RegionHealth::Sells => (StatusCode::OK, "sells"),
         RegionHealth::Drained => (StatusCode::SERVICE_UNAVAILABLE, "drained"),
         RegionHealth::CannotSell {
             is_everywhere: true,
             ..
         } => (StatusCode::OK, "cannot_sell"),
-        RegionHealth::CannotSell { .. } => (StatusCode::SERVICE_UNAVAILABLE, "cannot_sell"),
+        RegionHealth::CannotSell { .. } | RegionHealth::BadCertificate(_) => {
+            (StatusCode::SERVICE_UNAVAILABLE, "cannot_sell")
+        }
     };
-    let body = Json(json!({"region": shop.region, "status": status}));
-    (code, [(header::CACHE_CONTROL, "no-store")], body).into_response()
+    let mut body = json!({"region": shop.region, "status": status});
+    if let RegionHealth::BadCertificate(reason) = health {
+        body["reason"] = reason.into();
+    }
+    (code, [(header::CACHE_CONTROL, "no-store")], Json(body)).into_response()
 }
 
 /// Shows the health in the metrics, and its reason at `/readyz`. Never returns.
@@ -102,7 +115,9 @@ pub async fn publish((shop, readiness): (Arc<Storefront>, Readiness), job: Job) 
         let health = RegionHealth::of(&shop);
         let is_drained = health == RegionHealth::Drained;
         let problem = match health {
-            RegionHealth::CannotSell { reason, .. } => Some(reason),
+            RegionHealth::CannotSell { reason, .. } | RegionHealth::BadCertificate(reason) => {
+                Some(reason)
+            }
             RegionHealth::Sells | RegionHealth::Drained => None,
         };
         metrics::gauge!("edge_region_drained").set(u8::from(is_drained));

@@ -9,6 +9,7 @@ use std::{
 use bytes::Bytes;
 use http::{HeaderMap, Method};
 use orders_api::{ASKED_AT_HEADER, paths};
+use storefront_edge_server::PublicCertificate;
 use storefront_edge_traffic::{
     attempt_limiter::AttemptLimiter,
     region_address::RegionAddress,
@@ -50,6 +51,8 @@ pub struct Storefront {
     pub waiting_room: Arc<WaitingRoom>,
     pub stock: Arc<LiveStock>,
     pub visits: Visits,
+    /// `None` if this edge serves no HTTPS.
+    pub certificate: Option<PublicCertificate>,
 }
 
 impl Storefront {

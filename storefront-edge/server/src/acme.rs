@@ -22,7 +22,7 @@ use anyhow::Context;
 use axum::body::Body;
 use bytes::Bytes;
 use futures_util::future::join_all;
-use http::{Request, Response};
+use http::{Request, Response, Uri};
 use http_body_util::Full;
 use p256::SecretKey;
 use storefront_service::{jobs::Job, shared_listener};
@@ -34,7 +34,10 @@ use tokio_rustls::rustls::{
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
-use crate::{Clients, Handler, Peer, Settings, SimpleRequest, serve};
+use crate::{
+    Clients, Handler, Peer, PublicCertificate, Settings, SimpleRequest,
+    public_certificate::PLACEHOLDER_YEAR, serve,
+};
 use authority::Authority;
 use certificate::Certificate;
 use renewal::Renewal;
@@ -101,7 +104,7 @@ fn ensure_placeholder(file: &Path, domains: &[String]) -> anyhow::Result<()> {
         return Ok(());
     }
     let mut params = rcgen::CertificateParams::new(domains.to_vec())?;
-    params.not_after = rcgen::date_time_ymd(2000, 1, 1);
+    params.not_after = rcgen::date_time_ymd(PLACEHOLDER_YEAR, 1, 1);
     let key = authority::new_key()?;
     let pem = key.serialize_pem() + &params.self_signed(&key)?.pem();
     certificate::store(file, &pem).with_context(|| file.display().to_string())
@@ -167,13 +170,17 @@ impl Acme {
     }
 
     /// Lets a port with TLS present the certificate of the name that the client asks for (SNI).
-    pub fn select_by_name(&self, settings: &mut Settings) {
-        if let Some(tls) = &mut settings.tls {
-            Arc::make_mut(tls).cert_resolver = Arc::new(ByName {
-                certificates: self.certificates.clone(),
-                twin: self.twin.clone(),
-            });
-        }
+    pub fn select_by_name(&self, settings: &mut Settings, shop_url: Option<&str>) {
+        let Some(tls) = &mut settings.tls else { return };
+        let by_name = Arc::new(ByName {
+            certificates: self.certificates.clone(),
+            twin: self.twin.clone(),
+        });
+        Arc::make_mut(tls).cert_resolver = by_name.clone();
+        let url = shop_url.and_then(|url| url.parse::<Uri>().ok());
+        settings.certificate = Some(PublicCertificate::new(move || {
+            by_name.key_for(url.as_ref().and_then(Uri::host).unwrap_or_default())
+        }));
     }
 
     /// Without `acme`, the handler gets all requests.
@@ -223,6 +230,7 @@ impl Acme {
             stall_limit: STALL_LIMIT,
             work: TaskTracker::new(),
             tls: None,
+            certificate: None,
         };
         Ok(serve(
             settings,
@@ -269,15 +277,21 @@ struct ByName {
     twin: Option<Arc<Twin>>,
 }
 
+impl ByName {
+    fn key_for(&self, name: &str) -> Option<Arc<CertifiedKey>> {
+        let own = self.certificates.iter().find(|own| own.covers(name));
+        own.and_then(Certificate::key)
+            .or_else(|| self.certificates.first()?.key())
+    }
+}
+
 impl ResolvesServerCert for ByName {
     fn resolve(&self, hello: ClientHello<'_>) -> Option<Arc<CertifiedKey>> {
         let name = hello.server_name().unwrap_or_default();
         if let Some(twin) = &self.twin {
             twin.note_request(name);
         }
-        let own = self.certificates.iter().find(|own| own.covers(name));
-        own.and_then(Certificate::key)
-            .or_else(|| self.certificates.first()?.key())
+        self.key_for(name)
     }
 }
 

@@ -6,6 +6,7 @@ mod connection;
 mod fast_path;
 mod http1;
 mod http2;
+mod public_certificate;
 mod request;
 mod worker;
 
@@ -26,6 +27,7 @@ use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
 pub use connection::PROTOCOLS;
 pub use fast_path::SimpleRequest;
+pub use public_certificate::PublicCertificate;
 pub use request::date;
 pub use worker::{Clients, CountedClient};
 
@@ -76,6 +78,8 @@ pub struct Settings {
     pub work: TaskTracker,
     /// Without TLS, the port is plaintext.
     pub tls: Option<Arc<ServerConfig>>,
+    /// What `tls` presents to shoppers.
+    pub certificate: Option<PublicCertificate>,
 }
 
 /// Serves until `shutdown`, and then finishes the running requests. Calls `make` once on every

@@ -1,6 +1,7 @@
 //! The public port, tested over plain sockets.
 
 mod acme;
+mod certificate_health;
 mod drain;
 mod http2;
 mod idle;

@@ -64,6 +64,21 @@ fn check_regularly(report: &mut Report, machine: &Machine, settings: &Settings) 
     for origin in [&settings.shop, &settings.admin] {
         report.add("https", https::check(origin, &settings.https, EDGE_LOG));
     }
+    // The domains lead to no edge that has left DNS.
+    let processes = machine.topology().processes;
+    let edges = Vec::from_iter(processes.iter().filter(|at| at.kind == ProcessKind::Edge));
+    let problems = crate::parallel::ask_all(&edges, |edge| https::certificate_problem(edge));
+    for (edge, problem) in edges.iter().zip(problems) {
+        if let Some(problem) = problem {
+            let region = &edge.region;
+            report.add(
+                "https",
+                Err(anyhow::anyhow!(
+                    "{region} gets no shoppers: {problem}. On that machine, see `{EDGE_LOG}`"
+                )),
+            );
+        }
+    }
     report.add("disk", doctor::disk(Path::new(FOLDER_OF_MACHINE), 0));
     if machine.own.has_database() {
         report.backups(Some(&machine.shared.shop), settings);

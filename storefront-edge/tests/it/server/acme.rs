@@ -14,7 +14,7 @@ use tokio::{
 };
 use tokio_rustls::{TlsConnector, client::TlsStream};
 
-use super::{Edge, Origin, tls, until_closed};
+use super::{Edge, Origin, certificate_health::health_becomes, tls, until_closed};
 
 const SHOP: &str = "shop.example";
 const ADMIN: &str = "admin.shop.example";
@@ -51,6 +51,16 @@ impl Authority {
 
     /// The first domain is the shop's.
     async fn edge(&self, folder: &TempDir, domains: &[&str], http: SocketAddr) -> Edge {
+        self.edge_with(folder, domains, http, &[]).await
+    }
+
+    async fn edge_with(
+        &self,
+        folder: &TempDir,
+        domains: &[&str],
+        http: SocketAddr,
+        more: &[&str],
+    ) -> Edge {
         let flags = [
             format!("--shop-url=https://{}", domains[0]),
             format!("--acme-domains={}", domains.join(",")),
@@ -60,7 +70,7 @@ impl Authority {
             format!("--acme-listen={http}"),
         ];
         let flags = flags.each_ref().map(String::as_str);
-        Edge::start(&Origin::start().await, &flags).await
+        Edge::start(&Origin::start().await, &[&flags[..], more].concat()).await
     }
 }
 
@@ -155,6 +165,27 @@ async fn an_edge_gets_a_certificate_and_renews_it() {
     .await;
     assert_redirects(&ask_in_plaintext(authority.http, SHOP).await, SHOP);
     assert_redirects(&ask_in_plaintext(authority.http, ADMIN).await, ADMIN);
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_edge_is_ready_but_out_of_dns_until_it_has_the_certificate_of_the_shop() {
+    let authority = Authority::start(DAY_S);
+    let folder = tempfile::tempdir().unwrap();
+    for domain in [SHOP, ADMIN] {
+        authority.pebble.set_resolvable(domain, false).await;
+    }
+    let https = format!("--tls-listen={}", free_address());
+    let edge = authority
+        .edge_with(&folder, &[SHOP, ADMIN], authority.http, &[&https])
+        .await;
+    assert_eq!(run_job(&edge).await["state"], "failing");
+    health_becomes(&edge, Some("no certificate yet")).await;
+    edge.admin.get("/readyz").await.expect(200);
+
+    // Shoppers need no certificate of the dashboard.
+    authority.pebble.set_resolvable(SHOP, true).await;
+    assert_eq!(run_job(&edge).await["state"], "failing");
+    health_becomes(&edge, None).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
