@@ -85,11 +85,18 @@ data:
         tcp_keepalives_interval: 3
         tcp_keepalives_count: 3
         tcp_user_timeout: 20000
-      basebackup: {checkpoint: fast}
+      recovery_conf:
+        # Patroni hides its own variables from PostgreSQL. Another exit code, as for a missing script, would end the recovery.
+        restore_command: >-
+          PATRONI_RESTAPI_USERNAME=patroni PATRONI_RESTAPI_PASSWORD="$REST_PASSWORD" sh /etc/patroni/renew-standby.sh want
+          --datadir=/data/postgres --config=/etc/patroni/patroni.yaml --scope=shop --name=postgres-{{ .Values.region }} --segment=%f; exit 1
+      create_replica_methods: [renew_standby]
+      renew_standby: {command: sh /etc/patroni/renew-standby.sh install}
       # A failed primary may have transactions that the new one lacks. No client got a confirmation of them.
       remove_data_directory_on_rewind_failure: true
       remove_data_directory_on_diverged_timelines: true
     watchdog: {mode: "off"}
+  renew-standby.sh: {{ .Files.Get "files/renew-standby.sh" | toJson }}
   create-databases: |
     #!/bin/sh
     set -eu
@@ -125,6 +132,8 @@ spec:
           # The signal makes Patroni and PostgreSQL read changed settings and renewed certificates.
           command: [sh, -c, 'while sleep 600; do kill -HUP $$$$; done & exec patroni /etc/patroni/patroni.yaml']
           env: {{- include "patroni.environment" . | nindent 12 }}
+            - name: REST_PASSWORD
+              valueFrom: {secretKeyRef: {name: patroni, key: rest}}
           ports:
             - {name: postgres, containerPort: 5432}
             - {name: patroni, containerPort: 8008}

@@ -204,10 +204,11 @@ pub(crate) fn all_run(topology: &Topology) -> Finding {
             process.pid.is_some(),
             "{name} does not run. See `{launcher} logs {name}`, then run `{launcher} start {name}`"
         );
-        // Patroni's port has no such path.
-        let is_service = process.kind != ProcessKind::Postgres;
-        if let Some(admin) = process.admin.as_ref().filter(|_| is_service) {
-            let ready = local_servers::readiness::ask(admin, "/readyz");
+        if let Some(admin) = &process.admin {
+            let ready = match process.kind {
+                ProcessKind::Postgres => local_servers::Patroni::readiness(admin),
+                _ => local_servers::readiness::ask(admin, "/readyz"),
+            };
             ensure!(
                 ready.is_ok(),
                 "{name} is not ready. See `{launcher} logs {name}`"

@@ -25,6 +25,9 @@ pub(crate) fn role(server: &Process) -> Option<String> {
         let lease = lease_s.map(|lease_s| format!(", lease {} s", Patroni::real_lease_s(lease_s)));
         return Some(format!("primary{}", lease.unwrap_or_default()));
     }
+    if let Err(reason) = Patroni::readiness(server.admin.as_ref()?) {
+        return Some(format!("not ready: {reason}"));
+    }
     let cluster = ask(server, "/cluster")?;
     let mut members = cluster["members"].as_array()?.iter();
     let own = members.find(|member| member["name"] == server.name.as_str())?;

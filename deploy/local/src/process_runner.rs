@@ -273,7 +273,7 @@ fn start(
             Redis::start(directory, *port, log).map_err(failed)?.child
         }
         Kind::Patroni(member, location) => {
-            health_check = Some((local(member.rest), "/readiness"));
+            health_check = Some((local(member.rest), ""));
             member.start_at(location, log).map_err(failed)?
         }
         Kind::Etcd(member) => {
@@ -304,7 +304,11 @@ fn start(
     let Some((address, path)) = health_check.filter(|_| waits) else {
         return Ok(());
     };
-    let ready = readiness::wait(&address, path, || {
+    let check = || match kind {
+        Kind::Patroni(..) => Patroni::readiness(&address),
+        _ => readiness::ask(&address, path),
+    };
+    let ready = readiness::wait(check, || {
         is_wanted() && matches!(started.try_wait(), Ok(None))
     });
     ready.map_err(|error| {

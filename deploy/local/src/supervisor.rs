@@ -198,7 +198,6 @@ impl Supervisor {
             stores::mark_created(self.dir(), self.secrets())?;
         }
         waiting.extend(nodes);
-        waiting.extend(standbys);
         // The first instance creates the schema, which takes a minute from another continent.
         let (near, others): (Vec<_>, Vec<_>) = wave(Wave::NeedsDatabase).partition(|managed| {
             new_primary.is_some_and(|primary| primary.region == managed.process.region)
@@ -208,7 +207,18 @@ impl Supervisor {
         near.into_iter().try_for_each(wait)?;
         waiting.extend(others.into_iter().map(begin));
         waiting.into_iter().try_for_each(wait)?;
-        database::wait_for_standby(&members)
+        let started = standbys.into_iter().try_for_each(Starting::wait);
+        match started.and_then(|()| database::wait_for_standby(&members)) {
+            // A new copy can take longer than any start, and the primary sells without it.
+            Err(error) if found.is_created => {
+                step(
+                    "Warning",
+                    format!("PostgreSQL cannot fail over yet: {error:#}"),
+                );
+                Ok(())
+            }
+            result => result,
+        }
     }
 
     /// Creates empty databases, and starts no service.

@@ -2,6 +2,7 @@
 //! other member a synchronous standby.
 
 use std::{
+    ffi::OsStr,
     fs,
     path::{Path, PathBuf},
     process::{Child, Command},
@@ -11,7 +12,7 @@ use serde_json::{Value, json};
 
 use crate::{
     postgres::{USER, give_to_postgres, path_for_postgres, programs_for},
-    programs,
+    programs, readiness,
     spawn::{ServerError, guarded, serve, write_private},
 };
 
@@ -22,8 +23,15 @@ const LOOP_S: u64 = 1;
 const RECOVERY_S: u64 = 5;
 
 /// WAL that the primary keeps for a disconnected standby. A standby that needs older WAL gets a new
-/// copy of the database.
+/// copy of the database from [`RENEW_STANDBY`].
 const KEPT_LOG: &str = "512MB";
+
+/// A standby that lags by more is not ready. Less than [`KEPT_LOG`], so that this includes each one
+/// that needs a new copy.
+const MAX_READY_LAG: &str = "256MB";
+
+/// A POSIX shell script. It lives in the chart, because Helm reads no file outside of it.
+const RENEW_STANDBY: &str = include_str!("../../../deploy/helm/files/renew-standby.sh");
 
 /// From this version on, Patroni raises a shorter lease to [`NEWER_MIN_LEASE_S`].
 const NEWER_VERSION: [u64; 2] = [3, 2];
@@ -73,8 +81,28 @@ pub struct Patroni {
 }
 
 impl Patroni {
-    /// Returns when Patroni's REST API accepts connections. Its `/readiness` responds with 200 when
-    /// PostgreSQL accepts queries.
+    /// Name and content of a file that must be beside the configuration.
+    pub const SCRIPT: (&str, &str) = ("renew-standby.sh", RENEW_STANDBY);
+
+    /// Fails unless the member at `rest` is the primary, or a standby that keeps up with it.
+    pub fn readiness(rest: &str) -> Result<(), String> {
+        let explain = |response: String| {
+            let status: Value = serde_json::from_str(&response).unwrap_or_default();
+            match (status["state"].as_str(), status["role"].as_str()) {
+                (Some("running"), Some("replica")) => format!(
+                    "the standby lacks more than {MAX_READY_LAG} of WAL. It catches up, or gets a new copy"
+                ),
+                (Some("running"), _) => "Patroni has given it no role yet".to_owned(),
+                (Some(state), _) => format!("Patroni reports the state `{state}`"),
+                (None, _) => response,
+            }
+        };
+        readiness::ask(rest, &format!("/read-only?lag={MAX_READY_LAG}")).map_err(explain)?;
+        // Without etcd, a standby does not know its lag.
+        readiness::ask(rest, "/readiness")
+    }
+
+    /// Returns when Patroni's REST API accepts connections, which is before [`Self::readiness`].
     pub fn start(&self, log: &Path) -> Result<Child, ServerError> {
         self.start_at(&self.own_ports(), log)
     }
@@ -105,8 +133,11 @@ impl Patroni {
             directory: path_for_postgres(&self.directory)?,
             ..self.clone()
         };
+        let seen_file = seen.directory.join(CONFIGURATION);
         let api = etcd_api(&self.directory, &installed_version());
-        let configuration = seen.configuration(location, postgres.folder(), api);
+        let configuration = seen.configuration(location, &seen_file, postgres.folder(), api);
+        let (name, script) = Self::SCRIPT;
+        write_private(&self.directory.join(name), script.as_bytes()).map_err(failed)?;
         // Patroni reads YAML, and JSON is valid YAML.
         write_private(&file, configuration.to_string().as_bytes()).map_err(failed)?;
         self.forget_other_path(&seen.directory).map_err(failed)?;
@@ -115,7 +146,7 @@ impl Patroni {
         let mut command = guarded(&programs::patroni(), Some(USER), "TERM");
         // Python returns to its working directory by the real path.
         command.current_dir("/");
-        command.arg(seen.directory.join(CONFIGURATION));
+        command.arg(seen_file);
         serve(command, "patroni", self.rest, log)
     }
 
@@ -133,8 +164,26 @@ impl Patroni {
         }
     }
 
-    /// The configuration for the loopback interface. `postgres` is the folder of PostgreSQL's programs.
-    pub fn configuration(&self, location: &Location, postgres: &Path, etcd_api: &str) -> Value {
+    /// The configuration for the loopback interface, to be stored as `file`. `postgres` is the
+    /// folder of PostgreSQL's programs.
+    pub fn configuration(
+        &self,
+        location: &Location,
+        file: &Path,
+        postgres: &Path,
+        etcd_api: &str,
+    ) -> Value {
+        let data = self.directory.join("data");
+        let script = quoted(file.with_file_name(Self::SCRIPT.0));
+        let renew = |action: &str| format!("sh {script} {action} --bin={}", quoted(postgres));
+        let want = format!(
+            "{} --datadir={} --config={} --scope={} --name={}",
+            renew("want"),
+            quoted(&data),
+            quoted(file),
+            quoted(&self.cluster),
+            quoted(&self.name)
+        );
         let at = |port: u16| format!("127.0.0.1:{port}");
         let role =
             |username: &str, password: &str| json!({"username": username, "password": password});
@@ -170,7 +219,7 @@ impl Patroni {
             "postgresql": {
                 "listen": at(self.port),
                 "connect_address": at(location.port),
-                "data_dir": self.directory.join("data"),
+                "data_dir": data,
                 "bin_dir": postgres,
                 "pgpass": self.directory.join("pgpass"),
                 "authentication": {
@@ -191,8 +240,10 @@ impl Patroni {
                     "log_line_prefix": "%m [%p] %q%u@%d/%a ",
                     "log_min_duration_statement": 1000,
                 },
-                // A new standby waits for a checkpoint, and a normal checkpoint takes minutes.
-                "basebackup": {"checkpoint": "fast"},
+                // Another exit code, as for a missing script, would end the recovery.
+                "recovery_conf": {"restore_command": want.replace('%', "%%") + " --segment=%f; exit 1"},
+                "create_replica_methods": ["renew_standby"],
+                "renew_standby": {"command": renew("install")},
                 // A failed primary may have transactions that the new one lacks. No client got a
                 // confirmation of them, so Patroni may delete them.
                 "remove_data_directory_on_rewind_failure": true,
@@ -224,6 +275,14 @@ impl Patroni {
             },
         })
     }
+}
+
+/// One word for a shell.
+fn quoted(word: impl AsRef<OsStr>) -> String {
+    format!(
+        "'{}'",
+        word.as_ref().to_string_lossy().replace('\'', r"'\''")
+    )
 }
 
 /// The output of `patroni --version`.
@@ -317,6 +376,7 @@ mod tests {
             };
             let settings = &member.configuration(
                 &member.own_ports(),
+                Path::new("/nowhere/patroni.json"),
                 Path::new("/nowhere"),
                 ETCD_V3,
             )["bootstrap"]["dcs"];

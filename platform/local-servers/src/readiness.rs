@@ -12,13 +12,15 @@ pub const LIMIT: Duration = Duration::from_secs(60);
 const TIMEOUT: Duration = Duration::from_secs(2);
 const POLL_INTERVAL: Duration = Duration::from_millis(25);
 
-/// Polls `GET path` until the status is 200. `alive` returns whether the process still runs. The
-/// error has the last response.
-pub fn wait(admin: &str, path: &str, mut alive: impl FnMut() -> bool) -> Result<(), String> {
+/// Polls until `check` passes. `alive` returns whether the process still runs. The error has the
+/// last reason.
+pub fn wait(
+    check: impl Fn() -> Result<(), String>,
+    mut alive: impl FnMut() -> bool,
+) -> Result<(), String> {
     let began = Instant::now();
     loop {
-        let said = ask(admin, path);
-        match said {
+        match check() {
             Ok(()) => return Ok(()),
             Err(_) if !alive() => return Err("the process ended".to_owned()),
             Err(said) if began.elapsed() > LIMIT => {

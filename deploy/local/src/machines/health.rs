@@ -7,7 +7,7 @@ use std::{
 
 use anyhow::{Context, bail, ensure};
 use deploy_api::{Process, ProcessKind};
-use local_servers::readiness;
+use local_servers::{Patroni, readiness};
 use serde_json::json;
 
 use super::{etcd::Etcd, machine::Machine, postgres, shared::Region};
@@ -34,7 +34,9 @@ pub(super) fn is_ready(region: &Region, kind: ProcessKind) -> anyhow::Result<()>
             return Ok(TcpStream::connect_timeout(&address, CONNECT_TIMEOUT).map(drop)?);
         }
         ProcessKind::Etcd => (Port::Main, "/health"),
-        ProcessKind::Postgres => (Port::Admin, "/readiness"),
+        ProcessKind::Postgres => {
+            return Patroni::readiness(&region.at(kind, Port::Admin)).map_err(anyhow::Error::msg);
+        }
         _ => (Port::Admin, "/readyz"),
     };
     readiness::ask(&region.at(kind, port), path).map_err(anyhow::Error::msg)

@@ -18,6 +18,8 @@ use crate::{packaged, topology::raft_timing, wiring::Port};
 /// The folder below `/run` with PostgreSQL's socket. Only its user and root can enter it.
 pub(super) const SOCKET_FOLDER: &str = "storefront-postgres";
 
+const PATRONI_FILE: &str = "patroni.json";
+
 /// The shortest that Patroni 3.2 and later accept.
 const LEASE_S: u64 = 20;
 
@@ -180,7 +182,12 @@ pub(super) fn patroni_configuration(machine: &Machine, programs: &Path) -> File 
         port: member.port,
         rest: member.rest,
     };
-    let mut all = member.configuration(&location, programs, &shared.etcd_api);
+    let mut all = member.configuration(
+        &location,
+        &layout::config(PATRONI_FILE),
+        programs,
+        &shared.etcd_api,
+    );
     all[&shared.etcd_api]["hosts"] = json!([own.at(Etcd, Port::Main)]);
     for key in ["listen", "connect_address"] {
         all["restapi"][key] = own.at(Postgres, Port::Admin).into();
@@ -209,7 +216,7 @@ pub(super) fn patroni_configuration(machine: &Machine, programs: &Path) -> File 
     parameters["tcp_keepalives_interval"] = 3.into();
     parameters["tcp_keepalives_count"] = 3.into();
     parameters["tcp_user_timeout"] = 20_000.into();
-    config("patroni.json", Reader::Postgres, format!("{all:#}\n"))
+    config(PATRONI_FILE, Reader::Postgres, format!("{all:#}\n"))
 }
 
 pub(super) fn postgres(machine: &Machine, programs: &Path) -> Unit {
@@ -219,7 +226,9 @@ pub(super) fn postgres(machine: &Machine, programs: &Path) -> Unit {
         "ExecStart=/usr/bin/patroni {}\nExecReload=/bin/sh -c 'kill -HUP $MAINPID'\nKillMode=mixed\nRuntimeDirectory={SOCKET_FOLDER}\nRuntimeDirectoryMode=0700",
         settings.path.display()
     );
-    server(Postgres, "postgres", &lines, vec![settings])
+    let (name, script) = Patroni::SCRIPT;
+    let script = config(name, Reader::Everybody, script.to_owned());
+    server(Postgres, "postgres", &lines, vec![script, settings])
 }
 
 #[cfg(test)]
