@@ -96,6 +96,7 @@ impl Site {
                 links: Vec::new(),
                 databases,
                 inventory_tls,
+                is_unoptimized: false,
                 site: Some(SiteAccess {
                     staff_keys: credentials.staff_keys.as_ref().map(|at| folder.join(at)),
                 }),

@@ -35,6 +35,10 @@ use crate::{
 /// Default name of a topology that this command starts. The next run uses its data again.
 const OWN_TOPOLOGY: &str = "drill";
 
+/// Shoppers a second whom three regions of a debug build serve on each processor, with room for a
+/// failover. At the drills' own rate, two processors never reach the steady state.
+const UNOPTIMIZED_RATE_PER_PROCESSOR: f64 = 1.0;
+
 pub(super) const SIDE_EFFECTS: &str = "A run buys only its own unlisted test products. \
     Its orders are test orders, without invoices, messages or revenue.";
 
@@ -140,12 +144,13 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     }
     let running = open(&args, &experiment).await?;
     let below = folder_of_runs(args.out.as_ref());
+    let has_built_in_rate = args.rate.is_none() && Drill::named(what).is_some();
     let runs = if args.dry_run {
         dry_run::print(&experiment, &running.deployment, args.output)
             .await
             .map(|()| None)
     } else {
-        match running.fit(experiment).await {
+        match running.fit(experiment, has_built_in_rate).await {
             Ok(experiment) => all(&experiment, &args, &running, &below).await.map(Some),
             Err(error) => Err(error),
         }
@@ -282,16 +287,24 @@ async fn open(args: &RunArgs, experiment: &Experiment) -> anyhow::Result<Running
 }
 
 impl RunningTopology {
-    /// Selects the limits for the distance between the regions. Refuses what a site cannot do.
-    async fn fit(&self, experiment: Experiment) -> anyhow::Result<Experiment> {
+    /// Selects the load for the build, and the limits for the distance between the regions. Refuses what
+    /// a site cannot do.
+    async fn fit(
+        &self,
+        mut experiment: Experiment,
+        has_built_in_rate: bool,
+    ) -> anyhow::Result<Experiment> {
         let injector = Injector::of(&self.deployment).await?;
         if experiment.sandbox && injector.topology().await?.sandbox().is_none() {
             eprintln!("No shopper pays by card, because this shop has no payment sandbox.");
         }
         let is_wan = match &self.deployment {
             Deployment::Launcher(_) => {
-                let links = injector.topology().await?.links;
-                links.iter().any(|link| link.round_trip_ms > 0)
+                let topology = injector.topology().await?;
+                if has_built_in_rate && topology.is_unoptimized {
+                    experiment = for_debug_build(experiment)?;
+                }
+                topology.links.iter().any(|link| link.round_trip_ms > 0)
             }
             Deployment::Site(site) => {
                 dry_run::check(&experiment, &injector).await?;
@@ -320,6 +333,21 @@ impl RunningTopology {
         );
         Ok(())
     }
+}
+
+/// Lowers the load to what a debug build serves on this machine. All limits stay.
+fn for_debug_build(experiment: Experiment) -> Result<Experiment, ExperimentError> {
+    let processors = std::thread::available_parallelism().map_or(1, usize::from);
+    let processors = u32::try_from(processors).unwrap_or(u32::MAX);
+    let rate = UNOPTIMIZED_RATE_PER_PROCESSOR * f64::from(processors);
+    if experiment.load.rate <= rate {
+        return Ok(experiment);
+    }
+    eprintln!(
+        "The shop is a debug build, so this run has {rate} shoppers a second instead of {}. `--rate` sets another load.",
+        experiment.load.rate
+    );
+    experiment.at_rate(rate)
 }
 
 /// `--out`, or the folder beside the topologies.

@@ -173,6 +173,7 @@ pub(super) mod tests {
             links,
             databases: std::collections::BTreeMap::new(),
             inventory_tls: None,
+            is_unoptimized: false,
             site: None,
         };
         Snapshot::of(topology, Some((format!("inventory-{}:1", regions[1]), 4)))

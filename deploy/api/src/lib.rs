@@ -46,6 +46,9 @@ pub struct Topology {
     /// Client certificate for the inventory. Absent if the inventory speaks plaintext.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub inventory_tls: Option<TlsFiles>,
+    /// The launcher runs a debug build, which serves a fraction of the load.
+    #[serde(default)]
+    pub is_unoptimized: bool,
     /// Only if a site file describes the shop, because the launcher does not run it.
     #[serde(skip)]
     pub site: Option<SiteAccess>,
@@ -254,6 +257,7 @@ mod tests {
             links: Vec::new(),
             databases: std::collections::BTreeMap::new(),
             inventory_tls: None,
+            is_unoptimized: false,
             site: None,
         }
     }

@@ -229,6 +229,7 @@ pub(super) async fn run(
         links: Vec::new(),
         databases: std::collections::BTreeMap::from([("orders".to_owned(), url.clone())]),
         inventory_tls: None,
+        is_unoptimized: false,
         site: None,
     };
     let filled = fill_postgres(programs, postgres.port, &url, &addresses.join(","), orders);

@@ -115,6 +115,13 @@ impl Programs {
         Ok(programs)
     }
 
+    pub(crate) fn is_unoptimized(&self) -> bool {
+        match installed() {
+            Some(_) => cfg!(debug_assertions),
+            None => self.directory.ends_with("debug"),
+        }
+    }
+
     pub fn path(&self, program: &str) -> PathBuf {
         self.directory.join(program)
     }

@@ -240,6 +240,7 @@ mod tests {
             links: Vec::new(),
             databases,
             inventory_tls: None,
+            is_unoptimized: false,
             site: None,
         };
         let json = status_json(&topology).unwrap();
