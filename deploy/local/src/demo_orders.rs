@@ -1,36 +1,31 @@
-//! Gives the demo shop three weeks of orders, so that the dashboard has something to show. They are
-//! real purchases that get an earlier date.
+//! Gives the demo shop its first orders, so that the dashboard has something to show. They are
+//! purchases through the shop's APIs, which is why all are of today.
 
-use std::{
-    fs,
-    io::{BufRead, BufReader},
-    thread,
-    time::Duration,
-};
+use std::{fs, time::Duration};
 
 use anyhow::{Context, ensure};
 use bytes::Bytes;
 use deploy_api::ProcessKind;
 use http::{Method, Request, Response};
-use local_servers::Postgres;
 use serde_json::{Value, json};
 use storefront_tls::Peers;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
 use storefront_types::CallContext;
 use uuid::Uuid;
 
-use crate::supervisor::Supervisor;
+use crate::{show::step, supervisor::Supervisor};
 
-const ORDERS: u64 = 160;
+const ORDERS: usize = 30;
 
-const THREE_WEEKS_MIN: u64 = 21 * 24 * 60;
+/// Staff have paid, shipped and delivered this many of the first orders, so each list has some.
+const PAID: usize = 27;
+const SHIPPED: usize = 18;
+const DELIVERED: usize = 12;
 
+/// Some products of the demo catalog are not for sale.
 const MAX_FAILURES: u32 = 20;
 
 const LIMIT: Duration = Duration::from_secs(20);
-
-/// The edges limit how fast one address registers shoppers.
-const PAUSE: Duration = Duration::from_millis(100);
 
 const NAMES: [&str; 12] = [
     "Lena Fischer",
@@ -63,61 +58,48 @@ struct Customer {
     token: String,
 }
 
-/// Places the orders in the background, once in the life of a topology.
-pub(crate) fn begin(supervisor: &Supervisor) {
-    let topology = supervisor.topology();
-    let data = supervisor.dir().data_of("demo-orders");
-    let stock = data.with_file_name("stock.jsonl");
-    let keys = data.with_file_name("staff-keys.json");
-    let is_demo = data.with_file_name("demo-shop.json").exists();
-    let password = supervisor.secrets().postgres.clone();
+/// Places the orders, once in the life of a topology. A demo without them still works.
+pub(crate) fn place_once(supervisor: &Supervisor) {
+    let marker = supervisor.dir().data_of("demo-orders");
+    let is_demo = supervisor.dir().data_of("demo-shop.json").exists();
     // Created first, so that a second start never adds more orders.
-    if !is_demo || data.exists() || fs::write(&data, "").is_err() {
+    if !is_demo || marker.exists() || fs::write(&marker, "").is_err() {
         return;
     }
-    let place = move || {
-        let peers = |kind| Peers::in_plaintext(&topology.http_of(kind), LIMIT);
-        let token = staff_token(
-            &SigningKeys::open(&keys)?,
-            &[Permission::Orders, Permission::Ship, Permission::Refunds],
-        );
-        let customer = Customer {
-            edges: peers(ProcessKind::Edge),
-            orders: peers(ProcessKind::Orders),
-            token,
-        };
-        let lines: Vec<String> = BufReader::new(fs::File::open(stock)?)
-            .lines()
-            .collect::<Result<_, _>>()?;
-        let skus: Vec<String> = lines.iter().filter_map(|line| sku_in_stock(line)).collect();
-        let runtime = tokio::runtime::Builder::new_current_thread()
-            .enable_all()
-            .build()?;
-        let postgres = topology.http_of(ProcessKind::Postgres);
-        let port = postgres
-            .first()
-            .and_then(|address| address.rsplit(':').next()?.parse().ok())
-            .context("no PostgreSQL")?;
-        ensure!(!skus.is_empty(), "no product has enough stock");
-        let mut failures = 0;
-        for nth in 0..ORDERS {
-            let sku = &skus[usize::try_from(nth * nth * 7 + nth)? % skus.len()];
-            let age_min = THREE_WEEKS_MIN * (ORDERS - nth) / ORDERS + (nth * 37) % 90;
-            match runtime.block_on(customer.buy(nth, sku, age_min)) {
-                Ok(order) => backdate(port, &password, &order, age_min)?,
-                // Some products of the demo catalog are not for sale.
-                Err(_) if failures < MAX_FAILURES => failures += 1,
-                Err(error) => return Err(error),
-            }
-            thread::sleep(PAUSE);
-        }
-        anyhow::Ok(())
+    step("Placing", format_args!("{ORDERS} demo orders"));
+    if let Err(error) = place(supervisor)
+        && !supervisor.is_stopping()
+    {
+        step("Skipping", format_args!("the other demo orders: {error:#}"));
+    }
+}
+
+fn place(supervisor: &Supervisor) -> anyhow::Result<()> {
+    let topology = supervisor.topology();
+    let peers = |kind| Peers::in_plaintext(&topology.http_of(kind), LIMIT);
+    let keys = SigningKeys::open(&supervisor.dir().data_of("staff-keys.json"))?;
+    let permissions = [Permission::Orders, Permission::Ship, Permission::Refunds];
+    let customer = Customer {
+        edges: peers(ProcessKind::Edge),
+        orders: peers(ProcessKind::Orders),
+        token: staff_token(&keys, &permissions),
     };
-    thread::spawn(move || {
-        if let Err(error) = place() {
-            eprintln!("The demo shop has fewer orders than planned: {error:#}");
+    let stock = fs::read_to_string(supervisor.dir().data_of("stock.jsonl"))?;
+    let skus = Vec::from_iter(stock.lines().filter_map(sku_in_stock));
+    ensure!(!skus.is_empty(), "no product has enough stock");
+    let runtime = tokio::runtime::Builder::new_current_thread()
+        .enable_all()
+        .build()?;
+    let mut failures = 0;
+    for nth in 0..ORDERS {
+        let sku = &skus[(nth * nth * 7 + nth) % skus.len()];
+        match runtime.block_on(customer.buy(nth, sku)) {
+            Ok(()) => {}
+            Err(_) if failures < MAX_FAILURES => failures += 1,
+            Err(error) => return Err(error),
         }
-    });
+    }
+    Ok(())
 }
 
 fn sku_in_stock(line: &str) -> Option<String> {
@@ -161,10 +143,9 @@ impl Customer {
         Ok(response)
     }
 
-    /// Returns the id of the order. Older orders are paid, shipped and delivered.
-    async fn buy(&self, nth: u64, sku: &str, age_min: u64) -> anyhow::Result<String> {
-        let name = NAMES[usize::try_from(nth)? % NAMES.len()];
-        let (city, postcode) = CITIES[usize::try_from(nth / 5)? % CITIES.len()];
+    async fn buy(&self, nth: usize, sku: &str) -> anyhow::Result<()> {
+        let name = NAMES[nth % NAMES.len()];
+        let (city, postcode) = CITIES[nth / 5 % CITIES.len()];
         let quantity = if nth.is_multiple_of(7) { 2 } else { 1 };
         let added = self
             .send(
@@ -189,20 +170,17 @@ impl Customer {
             .send(&self.edges, "/v1/orders/checkout", session, &body)
             .await?;
         let order: Value = serde_json::from_slice(bought.body())?;
-        let id = order["id"]
-            .as_str()
-            .context("the order has no id")?
-            .to_owned();
+        let id = order["id"].as_str().context("the order has no id")?;
         let steps = [
-            (0, "pay", json!({"reference": format!("bank {nth}")})),
+            (PAID, "pay", json!({"reference": format!("bank {nth}")})),
             (
-                60 * 60,
+                SHIPPED,
                 "ship",
                 json!({"carrier": "DHL", "tracking": format!("JD{nth:012}")}),
             ),
-            (75 * 60, "parcels/1/deliver", json!({})),
+            (DELIVERED, "parcels/1/deliver", json!({})),
         ];
-        for (_, step, body) in steps.iter().filter(|(from, ..)| age_min >= *from) {
+        for (_, step, body) in steps.iter().filter(|(orders, ..)| nth < *orders) {
             self.send(
                 &self.orders,
                 &format!("/admin/v1/orders/{id}/{step}"),
@@ -211,18 +189,6 @@ impl Customer {
             )
             .await?;
         }
-        Ok(id)
+        Ok(())
     }
-}
-
-/// Moves an order into the past. Each step after the purchase follows 14 hours after the one
-/// before.
-fn backdate(port: u16, password: &str, order: &str, age_min: u64) -> anyhow::Result<()> {
-    let sql = format!(
-        "\\connect orders
-         update shop_order set placed_at = placed_at - interval '{age_min} minutes' where id = '{order}';
-         update order_transition set at = least(at, at - interval '{age_min} minutes' + (version - 2) * interval '14 hours') where order_id = '{order}';"
-    );
-    Postgres::query(port, password, &sql)?;
-    Ok(())
 }

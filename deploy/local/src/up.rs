@@ -292,6 +292,12 @@ fn start_late(
         Ok(started) => page.send(started)?,
         Err(error) => show::step("Skipping", format_args!("the live page: {error:#}")),
     }
+    // Drills and tests count the orders, so they get no demo orders. They choose a topology or a
+    // payment provider.
+    let is_plain = up.topology.is_none() && up.payments.is_none() && up.seed_catalog.is_empty();
+    if settings.is_none() && is_plain {
+        demo_orders::place_once(supervisor);
+    }
     ready(supervisor);
     if let Some(settings) = settings
         && let Err(error) =
@@ -303,10 +309,6 @@ fn start_late(
     upkeep::publish_problems(supervisor);
     if let Some(settings) = settings {
         upkeep::begin(supervisor, Settings::clone(settings));
-    } else if up.topology.is_none() && up.payments.is_none() && up.seed_catalog.is_empty() {
-        // Drills and tests count the orders, so they get no demo orders. They choose a topology or a
-        // payment provider.
-        demo_orders::begin(supervisor);
     }
     Ok(())
 }

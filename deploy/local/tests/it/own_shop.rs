@@ -8,6 +8,7 @@ mod installed;
 mod launcher;
 mod membership;
 mod quickstart;
+mod readme;
 mod real_shop;
 mod released_shop;
 mod start;

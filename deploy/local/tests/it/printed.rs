@@ -41,7 +41,7 @@ pub(crate) fn page(path: &str) -> String {
 }
 
 /// The text of all code blocks in this language.
-fn blocks(page: &str, language: &str) -> String {
+pub(crate) fn blocks(page: &str, language: &str) -> String {
     let mut found = String::new();
     let mut is_inside = false;
     for event in Parser::new(page) {

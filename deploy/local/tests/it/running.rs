@@ -109,7 +109,8 @@ impl Running {
         Self::open(file, Some(ONE_AT_A_TIME.acquire().await.unwrap()))
     }
 
-    fn open(file: PathBuf, turn: Option<SemaphorePermit<'static>>) -> Self {
+    /// `turn` is of [`ONE_AT_A_TIME`], unless tests share the topology.
+    pub(crate) fn open(file: PathBuf, turn: Option<SemaphorePermit<'static>>) -> Self {
         let control = Control::open(&Control::file_beside(&file), "test").unwrap();
         Self {
             _warnings: Warnings::in_folder(&file.with_file_name("logs")),
