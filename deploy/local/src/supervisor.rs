@@ -83,6 +83,23 @@ impl Starting {
     }
 }
 
+/// A node is ready only if its cluster has a quorum. The shop then opens without the nodes that
+/// failed, for example over damaged files, because `replace` needs a running shop.
+fn wait_for_quorum(nodes: Vec<Starting>) -> anyhow::Result<()> {
+    let count = nodes.len();
+    let failed = nodes.into_iter().filter_map(|node| node.wait().err());
+    let failed: Vec<String> = failed.map(|error| error.to_string()).collect();
+    ensure!(
+        failed.is_empty() || failed.len() < count,
+        "{}",
+        failed.join("\n")
+    );
+    for failure in failed {
+        step("Warning", failure);
+    }
+    Ok(())
+}
+
 type BeforeStop = Box<dyn Fn(&Supervisor) + Send + Sync>;
 
 struct Inner {
@@ -197,7 +214,7 @@ impl Supervisor {
             nodes.drain(..).try_for_each(Starting::wait)?;
             stores::mark_created(self.dir(), self.secrets())?;
         }
-        waiting.extend(nodes);
+        wait_for_quorum(nodes)?;
         // The first instance creates the schema, which takes a minute from another continent.
         let (near, others): (Vec<_>, Vec<_>) = wave(Wave::NeedsDatabase).partition(|managed| {
             new_primary.is_some_and(|primary| primary.region == managed.process.region)

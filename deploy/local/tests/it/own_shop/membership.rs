@@ -67,3 +67,25 @@ async fn a_shop_gets_a_new_region_replaces_a_lost_node_and_forgets_a_region() {
     voters_become(&running, &[(1, "eu"), (4, "sa"), (5, "us")]).await;
     running.deploy(&["region", "status"], 0).await;
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_shop_starts_without_a_damaged_node_and_replaces_it() {
+    let name = format!("test-{}", new_tag());
+    let dir = TopologyDir::of(&name).unwrap().with_any_ports();
+    let regions = ["eu", "us", "ap"];
+    let first_start = move || {
+        let shop = Supervisor::start(dir, &spec(&regions), Programs::built(false)).unwrap();
+        shop.stop();
+        shop.topology()
+    };
+    let stopped = spawn_blocking(first_start).await.unwrap();
+    let data = stopped.process("inventory-us").unwrap().data_dir.as_ref();
+    for file in fs::read_dir(data.unwrap().join("log")).unwrap() {
+        fs::write(file.unwrap().path(), "").unwrap();
+    }
+    let running = Running::start_as(&name, spec(&regions)).await;
+    let said = running.deploy(&["start", "inventory-us"], 1).await;
+    assert!(said.contains("docs/runbooks/damaged-node.md"), "{said}");
+    running.deploy(&["replace", "inventory-us"], 0).await;
+    voters_become(&running, &[(1, "eu"), (3, "ap"), (4, "us")]).await;
+}
