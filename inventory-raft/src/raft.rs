@@ -13,6 +13,8 @@ mod election_timeout;
 mod health;
 mod heartbeat_stream;
 mod leader_failure_detector;
+mod log_clock;
+mod log_position;
 mod members;
 mod membership_repair;
 mod network;

@@ -89,6 +89,7 @@ pub async fn run(
         monitor: monitor.clone(),
         region: config.region.clone(),
         keep_memos_ms: config.keep_memos_s * 1_000,
+        guard: http::LossGuard::new(),
         stopping: stopping.clone(),
     });
     // Peers stay connected until the client port has drained, because pending proposals need their

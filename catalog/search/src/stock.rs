@@ -144,10 +144,7 @@ impl Stock {
 
     /// Confirms that the inventory has nothing newer. Returns whether this is the first time.
     pub(crate) fn confirm(&self, as_of: OffsetDateTime) -> bool {
-        let mut units = self.write();
-        let is_first = units.as_of.is_none();
-        units.as_of = units.as_of.max(Some(as_of));
-        is_first
+        self.write().as_of.replace(as_of).is_none()
     }
 
     pub fn of_variant(&self, sku: &Sku) -> Option<VariantStock> {

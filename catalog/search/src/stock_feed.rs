@@ -6,6 +6,7 @@ use futures_util::StreamExt;
 use inventory_api::{InventoryClient, StockChange};
 use storefront_service::{background_context, jobs::Job};
 use storefront_types::{ProductId, Sku};
+use time::OffsetDateTime;
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use crate::state::Catalog;
@@ -63,9 +64,10 @@ async fn stock(catalog: &Catalog, client: &InventoryClient, job: &Job) -> anyhow
                 match change {
                     Some(Ok(StockChange::Stock { sku, available, on_hand, reserved, .. })) => touched.extend(set(catalog, &sku, available, on_hand > reserved)),
                     // The node does not know yet how old its stock is.
-                    Some(Ok(StockChange::Heartbeat { as_of: None, .. })) => {}
-                    Some(Ok(StockChange::Heartbeat { as_of: Some(as_of), .. })) => {
+                    Some(Ok(StockChange::Heartbeat { age_ms: None, .. })) => {}
+                    Some(Ok(StockChange::Heartbeat { age_ms: Some(age_ms), .. })) => {
                         job.succeeded();
+                        let as_of = OffsetDateTime::now_utc() - Duration::from_millis(age_ms);
                         if catalog.stock.confirm(as_of) {
                             // Until now, products without stock had an unknown stock. Now they are
                             // sold out, so cached pages are outdated.

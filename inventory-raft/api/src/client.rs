@@ -9,7 +9,9 @@ mod checkouts;
 mod movements;
 mod open;
 mod recovery;
+mod stream_age;
 mod view;
+mod witness;
 
 use std::{collections::BTreeMap, sync::Arc, time::Duration};
 
@@ -32,7 +34,9 @@ use crate::{
     ShelvesRequest, Stock, StockChange, StockPage, paths, preference_header,
 };
 pub use admin::{AdminClient, AdminError};
+use stream_age::StreamAge;
 use view::Members;
+use witness::Witness;
 
 /// Deadline for all attempts of one call. It is enough for several elections.
 pub const DEFAULT_DEADLINE: Duration = Duration::from_secs(5);
@@ -67,6 +71,7 @@ pub struct InventoryClient {
     members: Arc<Members>,
     deadline: Duration,
     preference: Option<HeaderValue>,
+    witness: Option<Arc<Witness>>,
 }
 
 type Called<T> = Result<T, ClientError>;
@@ -86,6 +91,7 @@ impl InventoryClient {
             members: Arc::new(Members::new(addresses)),
             deadline: DEFAULT_DEADLINE,
             preference: None,
+            witness: None,
         }
     }
 
@@ -198,6 +204,7 @@ impl InventoryClient {
         context: &CallContext,
         request: &BatchRequest,
     ) -> Called<Vec<Outcome>> {
+        self.may_sell().await?;
         let answered: BatchResponse = self.post(context, paths::BATCH, request).await?;
         Ok(answered.outcomes)
     }
@@ -428,7 +435,7 @@ impl InventoryClient {
     }
 
     /// Stock changes after a token, from any node. If the stream ends, resume it with the last
-    /// token.
+    /// token. The `age_ms` of a heartbeat counts until the caller reads it.
     pub async fn changes(
         &self,
         context: &CallContext,
@@ -466,10 +473,13 @@ impl InventoryClient {
             .map_err(std::io::Error::other);
         let lines = tokio_util::io::StreamReader::new(bytes);
         let codec = tokio_util::codec::LinesCodec::new_with_max_length(MAX_LINE_BYTES);
+        let mut age = StreamAge::new();
         Ok(
             tokio_util::codec::FramedRead::new(lines, codec).map(move |line| {
                 let line = line.map_err(|_| lost())?;
-                serde_json::from_str(&line).map_err(|_| lost())
+                let mut change = serde_json::from_str(&line).map_err(|_| lost())?;
+                age.update(&mut change);
+                Ok(change)
             }),
         )
     }

@@ -8,6 +8,7 @@ mod command_tag;
 mod correction;
 mod ledger;
 mod placement;
+mod position;
 mod preference;
 mod query;
 mod shelf;
@@ -30,7 +31,10 @@ pub use ledger::{
     Balance, LedgerPage, LevelChange, MAX_MOVEMENTS, Movement, MovementKind, MovementsRequest,
     SkuMovement,
 };
-pub use placement::{InstanceReport, LeaderStatus, Placement, PlacementChange, Watermark};
+pub use placement::{
+    InstanceReport, LeaderStatus, LogClock, Placement, PlacementChange, Watermark,
+};
+pub use position::{LogPosition, POSITION_HEADER, SEEN_HEADER};
 pub use preference::{MAX_PREFERRED, PREFER_HEADER, parse_preference, preference_header};
 pub use query::{
     ChangeKind, ClusterView, Leader, MAX_WITHOUT_MEMOS, Member, MemberRole, NodeState, Reservation,

@@ -31,6 +31,23 @@ pub struct Placement {
     /// The leader's term.
     pub term: u64,
     pub leader_region: Option<String>,
+    /// A client has just shown a [committed entry](crate::LogPosition) that the leader lacks, so it sells
+    /// nothing.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_behind: bool,
+    /// An earlier release does not send it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub log_clock: Option<LogClock>,
+}
+
+/// The clock that stamps sales, holds and movements, in milliseconds since 1970. It can be far from every
+/// other clock, so compare such stamps only with it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LogClock {
+    /// No applied entry has a later stamp, and no later entry an earlier one. So it is a log position.
+    pub applied_ms: u64,
+    /// The stamp of an entry that the leader would write now.
+    pub now_ms: u64,
 }
 
 /// The same responses, with what the leader has noticed.
@@ -63,7 +80,8 @@ pub enum PlacementChange {
 }
 
 /// `GET` and `POST /admin/v1/watermark`: the newest checkpoint that PostgreSQL has committed. It only
-/// rises, so a database with an older checkpoint has lost commits.
+/// rises, so a database with an older checkpoint has lost commits. It stays while sales are held, so it
+/// also says from when PostgreSQL has orders that the inventory has lost.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Watermark {

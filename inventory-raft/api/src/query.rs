@@ -138,7 +138,7 @@ pub enum StockChange {
     Heartbeat {
         token: String,
         /// The client has all changes up to this time. It does not advance while the node has no
-        /// contact with the leader.
+        /// contact with the leader. The nodes' clocks can be wrong, so prefer `age_ms`.
         #[serde(
             default,
             with = "time::serde::rfc3339::option",
@@ -146,6 +146,13 @@ pub enum StockChange {
         )]
         #[schema(value_type = Option<String>, format = DateTime)]
         as_of: Option<OffsetDateTime>,
+        /// The client has all changes that were this old when the node sent this line. Missing while the
+        /// node does not know.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        age_ms: Option<u64>,
+        /// The age of the stream on the node's monotonic clock. It shows that a line was delayed.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        stream_ms: Option<u64>,
     },
     /// The requested token is too old, or from before a restore. Read `GET /v1/stock`, and continue
     /// with its token.

@@ -218,7 +218,6 @@ pub(crate) async fn watch(
     }
     let mut seen = 0;
     let mut broken = 0;
-    let mut newest = None;
     let mut advanced = Instant::now();
     loop {
         // If a node does not respond, or no longer has the changes, the next attempt uses another
@@ -240,11 +239,14 @@ pub(crate) async fn watch(
                     }
                     break;
                 }
-                StockChange::Heartbeat { token: now, as_of } => {
+                StockChange::Heartbeat {
+                    token: now, age_ms, ..
+                } => {
                     (token, broken) = (Some(now.clone()), 0);
-                    if *as_of > newest {
-                        newest = *as_of;
-                        advanced = Instant::now();
+                    if let Some(age) = age_ms.map(Duration::from_millis)
+                        && age < advanced.elapsed()
+                    {
+                        advanced = Instant::now() - age;
                     } else if advanced.elapsed() > MAX_STANDSTILL {
                         eprintln!(
                             "the node has had no leader for {MAX_STANDSTILL:?}. Asking another one"

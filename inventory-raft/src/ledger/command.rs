@@ -1,5 +1,7 @@
 //! The content of log entries.
 
+use std::time::Duration;
+
 use bytes::Bytes;
 use inventory_api::{Correction, Terms};
 use serde::{Deserialize, Serialize};
@@ -33,6 +35,11 @@ pub struct LogTime(pub u64);
 impl LogTime {
     pub fn plus_ms(self, ms: u64) -> Self {
         Self(self.0.saturating_add(ms))
+    }
+
+    pub fn minus(self, age: Duration) -> Self {
+        let ms = u64::try_from(age.as_millis()).unwrap_or(u64::MAX);
+        Self(self.0.saturating_sub(ms))
     }
 }
 

@@ -279,10 +279,12 @@ impl RaftNode {
         }
     }
 
-    /// The time for the next log entry. It is never ahead of this node's clock, or of most voters'
-    /// clocks.
+    /// The time for the next log entry. It is ahead of this node's clock, or of most voters' clocks,
+    /// only while the ledger's clock is.
     pub(crate) fn log_time(&self) -> LogTime {
-        self.agreed_time().min(crate::clock::now())
+        let slowed = self.shared.log_clock.before(Duration::ZERO);
+        let wall = self.agreed_time().min(crate::clock::now());
+        wall.max(slowed.unwrap_or_default())
     }
 
     /// The time, even if this node's clock is wrong.
@@ -458,13 +460,25 @@ impl RaftNode {
         Ok(newest.map(|(file, _)| file.path))
     }
 
-    /// This node's state has all changes up to this time.
-    ///
-    /// Edges ignore times before the latest one. So this uses the agreed time: after one wrong
-    /// clock, edges could ignore current stock for days.
+    /// This node's state has all changes that are this old. `None` if the node cannot tell.
+    pub(crate) fn state_age(&self) -> Option<Duration> {
+        if let Some(latest) = self.shared.complete_until(self.contacts.quorum.latest()) {
+            return Some(latest.elapsed());
+        }
+        // Only the stamp of the last applied entry is left, and one from the future says nothing.
+        let stamp = self.shared.read().inventory.clock();
+        let age = Duration::from_millis(self.agreed_time().0.checked_sub(stamp.0)?);
+        Some(match self.shared.leader_confirmed() {
+            Some(_) => age,
+            None => age.max(self.started.elapsed()),
+        })
+    }
+
+    /// [`Self::state_age`] as a time, or the epoch. Edges of earlier releases ignore times before the
+    /// latest one, so it uses the agreed time.
     pub(crate) fn as_of(&self) -> LogTime {
-        self.shared
-            .as_of(self.agreed_time(), self.contacts.quorum.latest())
+        let now = self.agreed_time();
+        self.state_age().map_or(LogTime(0), |age| now.minus(age))
     }
 
     /// Resolves with the reason when Raft has stopped by itself, for example after a failed sync.

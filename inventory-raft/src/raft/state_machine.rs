@@ -19,10 +19,10 @@ use openraft::{
 };
 use tokio::time::Instant;
 
-use super::{change_feed::ChangeFeed, consistency_check::StateHashes};
+use super::{change_feed::ChangeFeed, consistency_check::StateHashes, log_clock::LogClock};
 use crate::{
     background,
-    ledger::{Command, Frozen, LogTime, Outcome},
+    ledger::{Command, Frozen, Outcome},
     storage::{
         Applied, LogEntry, LogId, Membership, SnapshotDir, SnapshotFile, SnapshotMeta, TypeConfig,
     },
@@ -43,6 +43,9 @@ pub(crate) struct SharedState {
     /// `Instant`, because the wall clock may jump.
     leader_commit: Mutex<(u64, Option<Instant>)>,
     pub(crate) feed: ChangeFeed,
+    pub(crate) log_clock: LogClock,
+    /// The blank entry with which the latest leader began. It changes under the lock of `applied`.
+    pub(super) first_of_leader: Mutex<Option<LogId>>,
     /// Bytes of commands applied since the last snapshot began.
     pub(super) bytes_since_snapshot: AtomicU64,
     /// Size of the last snapshot.
@@ -62,6 +65,8 @@ impl SharedState {
             feed: ChangeFeed::new(applied.index()),
             applied: RwLock::new(applied),
             leader_commit: Mutex::default(),
+            log_clock: LogClock::default(),
+            first_of_leader: Mutex::default(),
             bytes_since_snapshot: AtomicU64::new(0),
             snapshot_bytes: AtomicU64::new(0),
             snapshot_requested: AtomicBool::new(false),
@@ -89,17 +94,8 @@ impl SharedState {
             .0
     }
 
-    /// The applied state has all changes up to this time. `led` is the last time at which a quorum
-    /// followed this node.
-    pub(super) fn as_of(&self, now: LogTime, led: Option<Instant>) -> LogTime {
-        let Some(latest) = self.complete_until(led) else {
-            return self.read().inventory.clock();
-        };
-        let age_ms = u64::try_from(latest.elapsed().as_millis()).unwrap_or(u64::MAX);
-        LogTime(now.0.saturating_sub(age_ms))
-    }
-
-    /// [`Self::as_of`] on the monotonic clock. `None` before the first contact with a leader.
+    /// The applied state has all changes up to this time, if the node knows one. `led` is the last time
+    /// at which a quorum followed this node.
     pub(super) fn complete_until(&self, led: Option<Instant>) -> Option<Instant> {
         let applied = self.read();
         let (commit, confirmed) = *self
@@ -148,6 +144,13 @@ impl SharedState {
                 Vec::new()
             }
         };
+        let is_new_leader = matches!(entry.payload, EntryPayload::Blank);
+        if is_new_leader {
+            let first = self.first_of_leader.lock();
+            *first.unwrap_or_else(PoisonError::into_inner) = Some(entry.log_id);
+        }
+        self.log_clock
+            .follow(applied.inventory.clock(), is_new_leader);
         if commands.contains(&Command::ComputeHash) {
             self.state_hashes
                 .compute(entry.log_id.index, applied.inventory.freeze());
@@ -370,14 +373,5 @@ mod tests {
             machine.snapshots.newest().unwrap().is_none(),
             "the next start would trust it"
         );
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn a_clock_that_was_ahead_does_not_hide_the_age_of_the_state() {
-        let shared = SharedState::new(Applied::default());
-        shared.record_leader_commit(0, Some(Instant::now()));
-        assert_eq!(shared.as_of(LogTime(900_000), None), LogTime(900_000));
-        tokio::time::advance(std::time::Duration::from_secs(5)).await;
-        assert_eq!(shared.as_of(LogTime(15_000), None), LogTime(10_000));
     }
 }

@@ -11,7 +11,9 @@ mod document;
 mod error;
 mod fast_path;
 mod ledger_route;
+mod loss_guard;
 mod placement_routes;
+mod position_check;
 mod query_routes;
 mod recovery_routes;
 mod shelves_route;
@@ -19,7 +21,8 @@ mod shelves_route;
 use std::sync::Arc;
 
 pub(super) use api::Api;
-use axum::{Json, Router, routing::get};
+use axum::{Json, Router, middleware::from_fn_with_state, routing::get};
+pub(super) use loss_guard::LossGuard;
 use storefront_service::{HttpService, routed, with_request_context};
 use utoipa_axum::{router::OpenApiRouter, routes};
 
@@ -65,7 +68,8 @@ fn tagged(tag: &str, mut routes: OpenApiRouter<Arc<Api>>) -> OpenApiRouter<Arc<A
 fn router(api: Arc<Api>) -> Router {
     let routes = Router::from(routes())
         .merge(admin_routes::routes())
-        .route("/openapi.json", get(|| async { Json(openapi()) }));
+        .route("/openapi.json", get(|| async { Json(openapi()) }))
+        .route_layer(from_fn_with_state(api.clone(), position_check::check));
     with_request_context(routes.with_state(api))
 }
 

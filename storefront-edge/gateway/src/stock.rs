@@ -16,7 +16,7 @@ use std::{
         Arc,
         atomic::{AtomicI64, AtomicU64, Ordering},
     },
-    time::{Duration, Instant},
+    time::{Duration, Instant, SystemTime},
 };
 
 use bytes::Bytes;
@@ -70,13 +70,13 @@ impl LiveStock {
         self.freshness.is_current(now)
     }
 
-    /// Waits for the first timestamp from the inventory, up to [`START_TIMEOUT`]. Only one task may
+    /// Waits for the first heartbeat from the inventory, up to [`START_TIMEOUT`]. Only one task may
     /// call this.
     pub async fn started(&self) {
         let _ = tokio::time::timeout(START_TIMEOUT, self.freshness.first_update()).await;
     }
 
-    /// The time of the inventory up to which this edge has all changes.
+    /// The time up to which this edge has all changes, on its own clock.
     #[inline]
     pub fn as_of(&self) -> Option<OffsetDateTime> {
         self.freshness.as_of()
@@ -100,7 +100,10 @@ impl LiveStock {
             },
             as_of,
         });
-        newest(known, from_catalog, self.is_current(now))
+        let mut stock = newest(known, from_catalog, self.is_current(now))?;
+        // A clock of the catalog may be ahead, or this edge's may have gone back.
+        stock.as_of = stock.as_of.min(OffsetDateTime::now_utc());
+        Some(stock)
     }
 
     /// Returns the catalog's product without its stock, if that is older than this edge and the edge
@@ -134,16 +137,17 @@ impl LiveStock {
 }
 
 /// The catalog follows the same feed. While this edge's feed is interrupted, the catalog may have
-/// newer numbers.
+/// newer numbers. A time in the future proves nothing.
 fn newest(
     known: Option<VariantStock>,
     from_catalog: Option<&VariantStock>,
     is_current: bool,
 ) -> Option<VariantStock> {
+    let is_newer = |other: &VariantStock, known: &VariantStock| {
+        other.as_of > known.as_of && other.as_of <= OffsetDateTime::now_utc()
+    };
     match (known, from_catalog) {
-        (Some(known), Some(other)) if !is_current && other.as_of > known.as_of => {
-            Some(other.clone())
-        }
+        (Some(known), Some(other)) if !is_current && is_newer(other, &known) => Some(other.clone()),
         (known, other) => known.or_else(|| other.cloned()),
     }
 }
@@ -204,51 +208,51 @@ impl Changes {
     }
 }
 
-/// The feed sends a timestamp every half second, and an election takes two seconds. After a longer
-/// silence, pages show the time of their stock.
+/// The feed sends a heartbeat every half second, and an election takes two seconds. Pages show the time
+/// of older stock.
 const CURRENT: Duration = Duration::from_secs(3);
 
 const UNKNOWN: i64 = i64::MIN;
-const NEVER: u64 = u64::MAX;
 
-/// The time up to which the stock is known.
-///
-/// `as_of` is a timestamp of the inventory, and shoppers see it. This edge's own clock measures
-/// whether it advances. So a difference between the two clocks does no harm, and the edge notices a
-/// node that repeats an old timestamp.
+/// The time up to which the stock is known. Heartbeats have an age, so no clock of the inventory counts.
 struct Freshness {
     started: Instant,
-    /// Milliseconds since 1970.
+    /// Milliseconds after `started`, or before it.
+    complete_ms: AtomicI64,
+    /// The same time for shoppers, in milliseconds since 1970.
     as_of_ms: AtomicI64,
-    /// Milliseconds from `started` until `as_of_ms` last advanced.
-    advanced_ms: AtomicU64,
     first_update: Notify,
+}
+
+fn ms(duration: Duration) -> i64 {
+    i64::try_from(duration.as_millis()).unwrap_or(i64::MAX)
 }
 
 impl Freshness {
     fn new(started: Instant) -> Self {
         Self {
             started,
+            complete_ms: AtomicI64::new(UNKNOWN),
             as_of_ms: AtomicI64::new(UNKNOWN),
-            advanced_ms: AtomicU64::new(NEVER),
             first_update: Notify::new(),
         }
     }
 
-    fn elapsed_ms(&self, now: Instant) -> u64 {
-        u64::try_from(now.saturating_duration_since(self.started).as_millis()).unwrap_or(NEVER - 1)
+    fn ms_before(&self, now: Instant, age: Duration) -> i64 {
+        ms(now.saturating_duration_since(self.started)) - ms(age)
     }
 
-    /// Records that all changes up to `as_of` are known. The first timestamp does not make the
-    /// stock current, because a node that has just started may send an old one.
-    fn confirm(&self, as_of: OffsetDateTime, now: Instant) {
-        let ms = i64::try_from(as_of.unix_timestamp_nanos() / 1_000_000).unwrap_or(UNKNOWN);
-        let before = self.as_of_ms.fetch_max(ms, Ordering::AcqRel);
+    /// Records that all changes of this age are known. Only one task may call this.
+    fn confirm(&self, age: Duration, now: Instant) {
+        let complete_ms = self.ms_before(now, age);
+        let before = self.complete_ms.fetch_max(complete_ms, Ordering::AcqRel);
+        if before < complete_ms {
+            let wall = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+            let as_of_ms = ms(wall.saturating_sub(age));
+            self.as_of_ms.store(as_of_ms, Ordering::Release);
+        }
         if before == UNKNOWN {
             self.first_update.notify_one();
-        } else if before < ms {
-            self.advanced_ms
-                .store(self.elapsed_ms(now), Ordering::Release);
         }
     }
 
@@ -262,16 +266,14 @@ impl Freshness {
         }
     }
 
-    /// Resolves with the first timestamp. Only one task may call this.
+    /// Resolves with the first heartbeat. Only one task may call this.
     async fn first_update(&self) {
         self.first_update.notified().await;
     }
 
     #[inline]
     fn is_current(&self, now: Instant) -> bool {
-        let advanced_ms = self.advanced_ms.load(Ordering::Acquire);
-        advanced_ms != NEVER
-            && u128::from(self.elapsed_ms(now).saturating_sub(advanced_ms)) <= CURRENT.as_millis()
+        self.complete_ms.load(Ordering::Acquire) >= self.ms_before(now, CURRENT)
     }
 }
 
@@ -292,11 +294,10 @@ mod tests {
         stock.started().await;
         assert!(stock.as_of().is_none(), "the inventory sent nothing");
         let waiting = stock.clone();
-        let at = OffsetDateTime::UNIX_EPOCH;
         let started = tokio::spawn(async move { waiting.started().await });
-        stock.freshness.confirm(at, Instant::now());
+        stock.freshness.confirm(Duration::MAX, Instant::now());
         started.await.unwrap();
-        assert_eq!(stock.as_of(), Some(at));
+        assert_eq!(stock.as_of(), Some(OffsetDateTime::UNIX_EPOCH));
         assert!(!stock.is_current(Instant::now()));
     }
 
@@ -324,32 +325,34 @@ mod tests {
             newest(Some(stock(4, 2)), Some(&stock(3, 1)), false),
             Some(stock(4, 2))
         );
+        let in_a_day = OffsetDateTime::now_utc().unix_timestamp() + 86_400;
+        assert_eq!(
+            newest(Some(stock(4, 2)), Some(&stock(3, in_a_day)), false),
+            Some(stock(4, 2))
+        );
     }
 
     #[test]
-    fn stock_is_current_only_while_its_time_advances() {
+    fn stock_is_current_only_while_it_is_young() {
         let started = Instant::now();
         let freshness = Freshness::new(started);
-        let at = |s| started + Duration::from_secs(s);
-        let time = |s| OffsetDateTime::UNIX_EPOCH + Duration::from_secs(s);
+        let seconds = Duration::from_secs;
+        let at = |s| started + seconds(s);
         assert!(!freshness.is_current(at(0)) && freshness.as_of().is_none());
-        freshness.confirm(time(99), at(0));
-        assert!(
-            !freshness.is_current(at(0)) && freshness.as_of() == Some(time(99)),
-            "the first timestamp may be old"
-        );
-        freshness.confirm(time(100), at(1));
+        freshness.confirm(seconds(60), at(0));
+        assert!(!freshness.is_current(at(0)));
+        assert!(freshness.as_of().unwrap() <= OffsetDateTime::now_utc() - seconds(60));
+        freshness.confirm(seconds(0), at(1));
         assert!(freshness.is_current(at(4)) && !freshness.is_current(at(5)));
-        // A node without a leader repeats its last timestamp.
-        freshness.confirm(time(100), at(5));
-        assert!(!freshness.is_current(at(5)));
-        // A slower node does not reset the time.
-        freshness.confirm(time(90), at(5));
-        assert!(!freshness.is_current(at(5)));
-        assert_eq!(freshness.as_of(), Some(time(100)));
-        freshness.confirm(time(101), at(6));
+        let known = freshness.as_of();
+        // Neither a node without a leader nor a slower one changes the time.
+        for age in [4, 15] {
+            freshness.confirm(seconds(age), at(5));
+            assert!(!freshness.is_current(at(5)));
+            assert_eq!(freshness.as_of(), known);
+        }
+        freshness.confirm(seconds(1), at(6));
         assert!(freshness.is_current(at(6)));
-        assert_eq!(freshness.as_of(), Some(time(101)));
     }
 
     proptest! {

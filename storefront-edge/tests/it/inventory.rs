@@ -1,11 +1,11 @@
 //! A real inventory with one node.
 
-use std::{net::SocketAddr, time::Duration};
+use std::{net::SocketAddr, path::PathBuf, time::Duration};
 
 use clap::Parser;
 use inventory_api::{
-    BatchRequest, CommandRequest, InAdvanceRequest, InventoryClient, OutcomeCode, PurchaseRequest,
-    ReceiveRequest,
+    BatchRequest, CommandRequest, Consistency, InAdvanceRequest, InventoryClient, OutcomeCode,
+    PurchaseRequest, ReceiveRequest,
 };
 use inventory_raft::{Config, RaftListener};
 use storefront_service::{Listeners, background_context};
@@ -21,6 +21,7 @@ pub(crate) struct Inventory {
     raft_port: SocketAddr,
     folder: TempDir,
     cluster: &'static str,
+    clock_file: Option<PathBuf>,
     client: InventoryClient,
     running: Option<(CancellationToken, JoinHandle<()>)>,
 }
@@ -35,6 +36,7 @@ impl Inventory {
             raft_port,
             folder: tempfile::tempdir().unwrap(),
             cluster: "first",
+            clock_file: None,
             client,
             running: None,
         };
@@ -46,7 +48,8 @@ impl Inventory {
     pub(crate) async fn run(&mut self) {
         let data = self.folder.path().join("node");
         let line = single_node(self.cluster, &data, self.client_port, self.raft_port);
-        let config = Config::parse_from(line);
+        let mut config = Config::parse_from(line);
+        config.clock_offset_file = self.clock_file.clone();
         let bound = eventually("the node's ports", async || {
             let listeners = config.listen.bind().await.ok()?;
             let raft = RaftListener::bind(&config).await.ok()?;
@@ -75,6 +78,24 @@ impl Inventory {
         self.stop().await;
         (self.folder, self.cluster) = (tempfile::tempdir().unwrap(), "restored");
         self.run().await;
+    }
+
+    /// Returns when the node's clock is this far ahead of the machine's. `sku` must have stock.
+    pub(crate) async fn set_clock(&mut self, sku: &str, ahead: time::Duration) {
+        let file = self.folder.path().join("clock");
+        std::fs::write(&file, ahead.whole_milliseconds().to_string()).unwrap();
+        if self.clock_file.replace(file).is_none() {
+            self.stop().await;
+            self.run().await;
+        }
+        let sku = Sku::parse(sku).unwrap();
+        eventually("the clock to be set", async || {
+            let context = background_context();
+            let stock = self.client.stock(&context, &sku, Consistency::Linearizable);
+            let found = stock.await.ok()??.as_of - time::OffsetDateTime::now_utc();
+            ((found - ahead).abs() < time::Duration::MINUTE).then_some(())
+        })
+        .await;
     }
 
     pub(crate) fn address(&self) -> String {

@@ -103,6 +103,31 @@ async fn without_the_feed_a_page_shows_the_time_of_its_stock() {
     .await;
 }
 
+#[tokio::test(flavor = "multi_thread")]
+async fn stock_has_the_edges_time_whatever_the_inventorys_clock_says_or_said() {
+    let mut inventory = Inventory::start().await;
+    inventory.receive("LAMP-S", 7).await;
+    let shop = Shop::start(&format!("eu={}", inventory.address()), &[]).await;
+    for (minutes, left) in [(20, 6), (0, 5), (-20, 4)] {
+        let ahead = time::Duration::minutes(minutes);
+        inventory.set_clock("LAMP-S", ahead).await;
+        inventory.buy("LAMP-S", 1).await;
+        shop.until_available(left).await;
+        let bought = OffsetDateTime::now_utc();
+        until("the time to go on", async || {
+            let as_of = time_of(&shop.stock(0).await);
+            assert!(as_of <= OffsetDateTime::now_utc(), "{as_of}");
+            as_of > bought
+        })
+        .await;
+        until("a page without a time", async || {
+            let page = shop.page("/products/lamp").await.text;
+            page.contains(&format!("{left} left<")) && !page.contains("<span>, as of")
+        })
+        .await;
+    }
+}
+
 /// An operator restores an inventory from a backup at the same address. Its versions start again,
 /// and it does not know the old tokens.
 #[tokio::test(flavor = "multi_thread")]

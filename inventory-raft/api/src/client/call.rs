@@ -11,7 +11,9 @@ use storefront_tls::RequestError;
 use storefront_types::{CallContext, Problem};
 use tokio::time::timeout;
 
-use super::{Called, ClientError, InventoryClient, not_executed, request, view::LeaderView};
+use super::{
+    Called, ClientError, InventoryClient, Witness, not_executed, request, view::LeaderView,
+};
 use crate::{ClusterView, LEADER_HEADER, Outcome, PREFER_HEADER, Refusal, TERM_HEADER, paths};
 
 /// Time limit of one attempt. A node answers a proposal within 4 s.
@@ -137,6 +139,8 @@ impl InventoryClient {
         let began = Instant::now();
         let mut pause = FIRST_PAUSE;
         let mut perhaps = false;
+        let shows_position = body.is_some() || path == paths::admin::PLACEMENT;
+        let witness = self.witness.as_deref().filter(|_| shows_position);
         loop {
             let left = self.deadline.saturating_sub(began.elapsed());
             let leader = self.members.leader();
@@ -148,6 +152,7 @@ impl InventoryClient {
                         &self.members.any(),
                         path,
                         body,
+                        None,
                         left.min(ATTEMPT_TIMEOUT),
                     )
                     .await
@@ -163,7 +168,7 @@ impl InventoryClient {
                     Attempt::NotExecuted
                 }
                 Some(address) => tokio::select! {
-                    attempt = self.attempt(context, address, path, body, left.min(ATTEMPT_TIMEOUT)) => attempt,
+                    attempt = self.attempt(context, address, path, body, witness, left.min(ATTEMPT_TIMEOUT)) => attempt,
                     () = async {
                         tokio::time::sleep(SLOW).await;
                         self.find_another_leader(context, &leader).await;
@@ -192,7 +197,7 @@ impl InventoryClient {
     /// Asks one node for its view, with one attempt.
     pub async fn view_of(&self, context: &CallContext, address: &str) -> Option<ClusterView> {
         match self
-            .attempt(context, address, paths::CLUSTER, None, VIEW_TIMEOUT)
+            .attempt(context, address, paths::CLUSTER, None, None, VIEW_TIMEOUT)
             .await
         {
             Attempt::Answered(_, bytes) => serde_json::from_slice(&bytes).ok(),
@@ -262,9 +267,13 @@ impl InventoryClient {
         let Ok(request) = request(&context, &address, paths::CLUSTER, None) else {
             return self.members.failed(&address);
         };
-        match timeout(ATTEMPT_TIMEOUT, self.exchange(&address, request)).await {
+        match timeout(ATTEMPT_TIMEOUT, self.exchange(&address, request, None)).await {
             Ok(Attempt::Answered(_, bytes)) => {
-                if let Ok(view) = serde_json::from_slice(&bytes) {
+                if let Ok(view) = serde_json::from_slice::<ClusterView>(&bytes) {
+                    let witness = self.witness.as_ref();
+                    if witness.is_some_and(|witness| witness.has_seen(&view.cluster_id)) {
+                        self.members.accept_earlier_term(&view, Instant::now());
+                    }
                     self.members.learn(&view);
                 }
             }
@@ -279,6 +288,7 @@ impl InventoryClient {
         address: &str,
         path: &str,
         body: Option<&Bytes>,
+        witness: Option<&Witness>,
         limit: Duration,
     ) -> Attempt {
         // Ignore an invalid address, because another one may be valid.
@@ -291,7 +301,7 @@ impl InventoryClient {
                 .headers_mut()
                 .insert(PREFER_HEADER, preference.clone());
         }
-        timeout(limit, self.exchange(address, request))
+        timeout(limit, self.exchange(address, request, witness))
             .await
             .unwrap_or_else(|_| {
                 self.members.failed(address);
@@ -299,7 +309,13 @@ impl InventoryClient {
             })
     }
 
-    async fn exchange(&self, address: &str, request: Request<Full<Bytes>>) -> Attempt {
+    async fn exchange(
+        &self,
+        address: &str,
+        mut request: Request<Full<Bytes>>,
+        witness: Option<&Witness>,
+    ) -> Attempt {
+        let shown = witness.map(|witness| witness.show(request.headers_mut()));
         let answer = match self.http.send(request).await {
             Ok(answer) => answer,
             Err(failed) => {
@@ -315,6 +331,9 @@ impl InventoryClient {
         };
         let status = answer.status();
         self.take_hint(address, status, answer.headers());
+        if let Some((witness, shown)) = witness.zip(shown) {
+            witness.note(&shown, answer.headers());
+        }
         let Ok(bytes) = Limited::new(answer.into_body(), MAX_ANSWER_BYTES)
             .collect()
             .await

@@ -13,6 +13,7 @@ impl InventoryClient {
         context: &CallContext,
         checkouts: Vec<Checkout>,
     ) -> Called<Option<Vec<CheckoutOutcome>>> {
+        self.may_sell().await?;
         let batch = CheckoutBatch { checkouts };
         self.post_if_known(context, paths::CHECKOUTS, &batch).await
     }

@@ -12,6 +12,10 @@ use crate::{ClusterView, NodeState};
 /// Pause between two looks at the first node while the client uses another one.
 const FAILBACK_INTERVAL: Duration = Duration::from_secs(5);
 
+/// Longer than an election. Without a leader for this long, the cluster may have gone back to an
+/// earlier term.
+const EARLIER_TERM_AFTER: Duration = Duration::from_secs(5);
+
 /// The last known leader. Only a leader with a higher term replaces it.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct LeaderView {
@@ -27,6 +31,10 @@ struct Inner {
     /// This leader did not respond. Other nodes may still name it, so the client trusts only the
     /// leader's own view.
     gone: Option<LeaderView>,
+    /// When the last leader failed.
+    gone_at: Option<Instant>,
+    /// Earlier terms belong to a cluster that a restore has replaced.
+    first_term: u64,
     /// Index of the node for requests that every node answers.
     next: usize,
     /// The last time that [`Members::left_first`] named the first node.
@@ -49,6 +57,8 @@ impl Members {
             addresses,
             leader: LeaderView::default(),
             gone: None,
+            gone_at: None,
+            first_term: 0,
             next: 0,
             first_tried_at: None,
             untrusted: None,
@@ -119,6 +129,7 @@ impl Members {
         let mut inner = self.lock();
         if inner.leader.address.as_deref() == Some(address) {
             inner.gone = Some(inner.leader.clone());
+            inner.gone_at = Some(Instant::now());
             inner.leader.address = None;
         }
         if inner
@@ -150,11 +161,24 @@ impl Members {
 
     pub(super) fn require_term(&self, term: u64) {
         let mut inner = self.lock();
+        inner.first_term = inner.first_term.max(term);
         if inner.leader.term < term {
             inner.leader = LeaderView {
                 term,
                 address: None,
             };
+        }
+    }
+
+    /// Lets a client with a witness reach a cluster that went back, and so learn of the loss.
+    pub(super) fn accept_earlier_term(&self, view: &ClusterView, now: Instant) {
+        let mut inner = self.lock();
+        let is_overdue = inner
+            .gone_at
+            .is_some_and(|at| now >= at + EARLIER_TERM_AFTER);
+        let leads = view.state == NodeState::Leader && view.leader.is_some();
+        if leads && is_overdue && inner.leader.address.is_none() && view.term >= inner.first_term {
+            inner.leader.term = inner.leader.term.min(view.term);
         }
     }
 
@@ -218,6 +242,34 @@ mod tests {
         );
         members.use_first();
         assert_eq!(members.any(), "a");
+    }
+
+    #[test]
+    fn an_earlier_term_counts_only_without_another_leader_and_above_the_fence() {
+        let members = Members::new(vec!["a".into(), "b".into()]);
+        let offer = |term, after| {
+            let address = "b".to_owned();
+            let view = ClusterView {
+                cluster_id: String::new(),
+                node_id: 2,
+                state: NodeState::Leader,
+                term,
+                leader: Some(crate::Leader { id: 2, address }),
+                members: Vec::new(),
+                last_log_index: 0,
+                applied_index: 0,
+            };
+            members.accept_earlier_term(&view, Instant::now() + after);
+            members.learn(&view);
+            members.leader().address
+        };
+        members.require_term(4);
+        members.hint(9, "a");
+        assert_eq!(offer(5, EARLIER_TERM_AFTER).as_deref(), Some("a"));
+        members.failed("a");
+        assert_eq!(offer(5, Duration::ZERO), None);
+        assert_eq!(offer(3, EARLIER_TERM_AFTER), None);
+        assert_eq!(offer(5, EARLIER_TERM_AFTER).as_deref(), Some("b"));
     }
 
     #[test]

@@ -9,7 +9,7 @@ use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 use tokio_util::sync::CancellationToken;
 
-use super::{convert, error};
+use super::{convert, error, loss_guard::LossGuard};
 use crate::{
     ledger::{Command, LogTime, Outcome, REPLACE_SET, Setting},
     raft::{RaftNode, SubmitError, View},
@@ -23,6 +23,7 @@ pub(crate) struct Api {
     pub(crate) monitor: Arc<Monitor>,
     pub(crate) region: String,
     pub(crate) keep_memos_ms: u64,
+    pub(crate) guard: LossGuard,
     /// Ends the change streams when the node stops.
     pub(crate) stopping: CancellationToken,
 }
@@ -62,10 +63,15 @@ impl Api {
             takes_stock(command)
                 || matches!(command, &Command::Confirm { .. } | &Command::Checkout(_))
         };
-        if self.node.is_leader() && commands.iter().any(sells) && self.is_restored() {
-            return Err(error::restored(view));
+        if self.node.is_leader() && commands.iter().any(sells) && self.holds_sales() {
+            return Err(error::sales_held(view));
         }
         self.submit_even_if_restored(commands, view).await
+    }
+
+    /// Until `orders reconcile` has run.
+    pub(super) fn holds_sales(&self) -> bool {
+        self.is_restored() || self.guard.is_holding()
     }
 
     pub(super) fn is_restored(&self) -> bool {
@@ -123,13 +129,16 @@ impl Api {
     /// # Errors
     /// The time is longer ago than the client accepts.
     pub(super) fn as_of(&self, max_staleness_ms: Option<u64>) -> Result<LogTime, Response> {
-        let as_of = self.node.as_of();
-        let age_ms = self.node.agreed_time().0.saturating_sub(as_of.0);
-        if max_staleness_ms.is_some_and(|max| age_ms > max) {
-            let problem = Problem::new(ProblemType::TooStale)
-                .detail(format!("this node's state is {age_ms} ms old"));
+        let age = self.node.state_age();
+        let is_fresh = |max_ms| age.is_some_and(|age| age.as_millis() <= u128::from(max_ms));
+        if !max_staleness_ms.is_none_or(is_fresh) {
+            let detail = match age {
+                Some(age) => format!("this node's state is {} ms old", age.as_millis()),
+                None => "this node does not know the age of its state".to_owned(),
+            };
+            let problem = Problem::new(ProblemType::TooStale).detail(detail);
             return Err(ProblemResponse(problem).into_response());
         }
-        Ok(as_of)
+        Ok(self.node.as_of())
     }
 }

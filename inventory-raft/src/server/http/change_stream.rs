@@ -23,6 +23,7 @@ use utoipa::IntoParams;
 use super::api::Api;
 use crate::{
     clock,
+    ledger::LogTime,
     raft::{RaftNode, SharedState},
 };
 
@@ -105,15 +106,19 @@ async fn follow(
         }
         // Check this in every round, because entries may arrive all the time.
         let is_due = last_heartbeat.is_none_or(|last| last.elapsed() >= HEARTBEAT);
-        // Read the time first, so that the lines have all changes up to it.
-        let as_of = is_due.then(|| clock::date(node.as_of()));
+        // Read the age first, so that the lines have all changes up to it.
+        let now = node.agreed_time();
+        let stream_age = began.elapsed();
+        let age = is_due.then(|| node.state_age()).flatten();
         let newest = *applied.borrow();
-        let (mut lines, next) = changes_after(&node.shared, position);
+        let (mut lines, next) = changes_after(&node.shared, position, now);
         let ended = matches!(lines.last(), Some(StockChange::Compacted { .. }));
         if is_due && !ended && next >= newest {
             lines.push(StockChange::Heartbeat {
                 token: next.to_string(),
-                as_of,
+                as_of: age.map(|age| clock::date(now.minus(age))),
+                age_ms: age.and_then(|age| age.as_millis().try_into().ok()),
+                stream_ms: stream_age.as_millis().try_into().ok(),
             });
             last_heartbeat = Some(Instant::now());
         }
@@ -143,7 +148,7 @@ async fn follow(
 /// The changes after a log index, and the index after them. A reader that loses its connection
 /// resumes with the token of its last line, so only the last line has the new index. The reader
 /// then gets the other lines again.
-fn changes_after(shared: &SharedState, after: u64) -> (Vec<StockChange>, u64) {
+fn changes_after(shared: &SharedState, after: u64, now: LogTime) -> (Vec<StockChange>, u64) {
     let applied = shared.read();
     let (changed, next) = match shared.feed.since(after) {
         Ok(found) => found,
@@ -156,7 +161,7 @@ fn changes_after(shared: &SharedState, after: u64) -> (Vec<StockChange>, u64) {
             );
         }
     };
-    let as_of = clock::date(applied.inventory.clock());
+    let as_of = clock::date(applied.inventory.clock().min(now));
     let last = changed.len();
     let line = |(nth, sku): (usize, storefront_types::Sku)| {
         let stock = applied.inventory.stock(&sku)?;

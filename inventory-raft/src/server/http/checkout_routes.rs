@@ -1,6 +1,6 @@
 //! Routes of checkouts. A cluster with an older member answers `404`, as an older leader does.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     extract::State,
@@ -19,6 +19,7 @@ use super::{
     error,
 };
 use crate::{
+    clock,
     ledger::{CHECKOUT_SET, Checkout, Command, Intent, LogTime},
     storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
 };
@@ -44,10 +45,20 @@ fn at_most(name: &str, length: usize, most: usize) -> Result<(), ProblemResponse
     }
 }
 
+/// The ledger compares a request's arrival with the stamps of earlier answers. While its clock is ahead,
+/// every repeat would seem older than those. The result is never later than the log's clock at the
+/// arrival, so a late attempt stays late.
+fn on_log_clock(api: &Api, asked_at: LogTime, now: LogTime) -> LogTime {
+    let age = Duration::from_millis(now.0.saturating_sub(asked_at.0));
+    let slowed = api.node.shared.log_clock.before(age);
+    asked_at.max(slowed.unwrap_or_default())
+}
+
 /// `is_full`: the ledger may take no more stock, but still answers what it has decided.
 fn add(
     commands: &mut Vec<Command>,
     checkout: inventory_api::Checkout,
+    asked_at: LogTime,
     is_full: bool,
 ) -> Result<(), ProblemResponse> {
     at_most("names", checkout.names.len(), MAX_CHECKOUT_NAMES)?;
@@ -79,7 +90,7 @@ fn add(
         cart: checkout.cart,
         names: checkout.names,
         has_key: checkout.has_key,
-        asked_at: LogTime(checkout.asked_at_ms),
+        asked_at,
         terms: checkout.terms,
         over: checkout.over,
         intent,
@@ -102,8 +113,10 @@ pub(super) async fn checkouts(
     };
     let turned_away: Vec<bool> = batch.checkouts.iter().map(is_turned_away).collect();
     let mut commands = Vec::with_capacity(batch.checkouts.len());
+    let now = api.node.agreed_time().max(clock::now());
     for checkout in batch.checkouts {
-        add(&mut commands, checkout, is_full).map_err(IntoResponse::into_response)?;
+        let asked_at = on_log_clock(&api, LogTime(checkout.asked_at_ms), now);
+        add(&mut commands, checkout, asked_at, is_full).map_err(IntoResponse::into_response)?;
     }
     if !(1..=MAX_BATCH_COMMANDS).contains(&commands.len()) {
         let reason = format!("must have between 1 and {MAX_BATCH_COMMANDS} items and allowances");

@@ -53,8 +53,8 @@ pub(super) fn no_space(view: &View) -> Response {
 }
 
 /// The node executed nothing. Released clients know this of the type, and repeat the request.
-pub(super) fn restored(view: &View) -> Response {
-    let detail = "the cluster was restored, and sells nothing until `orders reconcile` has run";
+pub(super) fn sales_held(view: &View) -> Response {
+    let detail = "the cluster was restored or has lost committed entries, and sells nothing until `orders reconcile` has run";
     let problem = Problem::new(ProblemType::NoLeader).detail(detail);
     with_leader(ProblemResponse(problem).into_response(), view)
 }

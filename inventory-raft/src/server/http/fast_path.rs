@@ -15,7 +15,7 @@ use axum::body::Body;
 use http::{HeaderMap, Method, Request, Response, header, request::Parts};
 use http_body_util::{BodyExt, Limited};
 use hyper::{body::Incoming, service::Service};
-use inventory_api::{CommandRequest, paths};
+use inventory_api::{CommandRequest, SEEN_HEADER, paths};
 use serde::de::DeserializeOwned;
 use storefront_service::{HttpService, context_of, is_json, observed, parse_json};
 use storefront_types::{Problem, ProblemType, Sku};
@@ -41,6 +41,9 @@ enum FastPath {
 
 impl FastPath {
     fn of(request: &Request<Incoming>) -> Option<Self> {
+        if request.headers().contains_key(SEEN_HEADER) {
+            return None;
+        }
         let uri = request.uri();
         match (request.method(), uri.path()) {
             (&Method::POST, paths::PURCHASES) if has_plain_body(request.headers()) => {

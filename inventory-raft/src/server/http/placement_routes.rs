@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
-use inventory_api::{InstanceReport, LeaderStatus, Placement, PlacementChange};
+use inventory_api::{InstanceReport, LeaderStatus, LogClock, Placement, PlacementChange};
 use storefront_service::StrictJson;
 
 use super::{api::Api, error};
@@ -18,11 +18,15 @@ pub(super) async fn placement(State(api): State<Arc<Api>>) -> Answer {
     api.linearize().await?;
     let view = api.node.view();
     let settings = api.node.shared.read().inventory.settings().clone();
+    let applied_ms = api.node.shared.read().inventory.clock().0;
+    let now_ms = api.node.log_time().0;
     let placement = Placement {
         drained: settings.drained,
         pinned_leader: settings.pinned_leader,
         restored_at: settings.restored_at.map(clock::date),
         reports: api.node.region_reports.all(),
+        is_behind: api.guard.is_holding(),
+        log_clock: Some(LogClock { applied_ms, now_ms }),
         term: view.term,
         leader_region: Some(api.region.clone()),
     };

@@ -1,7 +1,7 @@
 //! Routes for reads. Most are linearizable. A local read returns the state of this node, which may
 //! be old.
 
-use std::{borrow::Cow, sync::Arc};
+use std::{borrow::Cow, sync::Arc, time::Duration};
 
 use axum::{
     extract::{Path, State},
@@ -233,12 +233,9 @@ pub(super) async fn reservations(
     let applied = api.node.shared.read();
     let (found, next_cursor): (Vec<_>, _) = if query.state == Some(ReservationState::Confirmed) {
         let after = cursor(query.cursor.as_deref(), confirmed_cursor)?;
-        let before = LogTime(
-            api.node
-                .log_time()
-                .0
-                .saturating_sub(query.older_than_ms.unwrap_or_default()),
-        );
+        // The clock that has stamped the sales also measures their age.
+        let older_than = Duration::from_millis(query.older_than_ms.unwrap_or_default());
+        let before = api.node.log_time().minus(older_than);
         let found = applied.inventory.confirmed(before, after, limit + 1);
         let last = found
             .get(limit - 1)

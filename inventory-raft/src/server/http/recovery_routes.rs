@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
-use inventory_api::{Memo, Reservation, SkuMovement, Watermark};
+use inventory_api::{Accepted, Memo, Reservation, SkuMovement, Watermark};
 use serde::Deserialize;
 use storefront_service::{StrictJson, StrictQuery};
 use storefront_types::{MAX_PAGE_LIMIT, Page, ReservationId, Sku};
@@ -19,7 +19,9 @@ use super::{
 use crate::ledger::{self, LogTime, Setting};
 
 pub(super) async fn reconciled(State(api): State<Arc<Api>>) -> Answer {
-    api.configure(Setting::Reconciled).await
+    let done = api.configure(Setting::Reconciled).await?;
+    api.guard.release();
+    Ok(done)
 }
 
 pub(super) async fn watermark(State(api): State<Arc<Api>>) -> Answer {
@@ -33,6 +35,13 @@ pub(super) async fn raise_watermark(
     StrictJson(watermark): StrictJson<Watermark>,
 ) -> Answer {
     check_known(&api)?;
+    if api.node.is_leader() && api.holds_sales() {
+        let unchanged = Accepted {
+            accepted: true,
+            unchanged: true,
+        };
+        return Ok(error::found(unchanged, &api.node.view()));
+    }
     api.configure(Setting::Watermark(LogTime(watermark.at_ms)))
         .await
 }
@@ -40,7 +49,7 @@ pub(super) async fn raise_watermark(
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct SinceQuery {
-    /// Seconds since 1970.
+    /// Seconds since 1970, on the log's clock.
     #[serde(default)]
     since_s: u64,
     cursor: Option<String>,

@@ -16,7 +16,6 @@ use storefront_edge_traffic::region_address::RegionAddress;
 use storefront_service::{background_context, jobs::Job};
 use storefront_tls::Tls;
 use storefront_types::Region;
-use time::OffsetDateTime;
 use tokio::time::timeout;
 
 use super::{
@@ -31,8 +30,7 @@ const RETRY: Duration = Duration::from_millis(200);
 /// The feed sends a heartbeat every half second.
 const MAX_SILENCE: Duration = Duration::from_secs(2);
 
-/// A node that has lost its leader repeats the same timestamp. After this time, the edge tries
-/// another node.
+/// The state of a node without a leader gets older. At this age, the edge tries another node.
 const MAX_STANDSTILL: Duration = Duration::from_secs(3);
 
 /// For this time, the edge rejects a list that is older than its changes, because the node may only
@@ -62,7 +60,7 @@ enum Ended {
     OldList,
     #[error("the node belongs to another cluster now")]
     Replaced,
-    #[error("the node's timestamp did not advance for {MAX_STANDSTILL:?}")]
+    #[error("the node's stock is older than {MAX_STANDSTILL:?}")]
     Standstill,
     #[error("a node of this region works again")]
     NearNodeWorks,
@@ -161,28 +159,6 @@ struct Received {
     at: Instant,
 }
 
-/// Detects a node whose timestamp does not advance.
-struct Progress {
-    as_of: Option<OffsetDateTime>,
-    at: Instant,
-}
-
-impl Progress {
-    fn check(&mut self, as_of: OffsetDateTime) -> Result<(), Ended> {
-        if self.as_of < Some(as_of) {
-            *self = Self {
-                as_of: Some(as_of),
-                at: Instant::now(),
-            };
-        }
-        if self.at.elapsed() < MAX_STANDSTILL {
-            Ok(())
-        } else {
-            Err(Ended::Standstill)
-        }
-    }
-}
-
 async fn follow_node(
     stock: &LiveStock,
     (node, nodes): (&Node, &[Node]),
@@ -206,12 +182,9 @@ async fn follow_node(
     if node.cluster().await? != cluster {
         return Err(Ended::Replaced);
     }
-    let mut near_node =
-        std::pin::pin!(near_node_works(nodes, &cluster, near_interval, || stock.as_of()));
-    let mut progress = Progress {
-        as_of: None,
-        at: Instant::now(),
-    };
+    let mut near_node = std::pin::pin!(near_node_works(nodes, &cluster, near_interval));
+    // Each node gets its time, also while none has a leader.
+    let mut complete_until = Instant::now();
     loop {
         let next = tokio::select! {
             next = timeout(MAX_SILENCE, changes.next()) => next,
@@ -231,10 +204,16 @@ async fn follow_node(
                 stock.update(&sku, level, false);
                 position.advance(token);
             }
-            StockChange::Heartbeat { token, as_of } => {
-                if let Some(as_of) = as_of {
-                    stock.freshness.confirm(as_of, Instant::now());
-                    progress.check(as_of)?;
+            StockChange::Heartbeat { token, age_ms, .. } => {
+                let now = Instant::now();
+                if let Some(age) = age_ms.map(Duration::from_millis) {
+                    stock.freshness.confirm(age, now);
+                    complete_until = now - age.min(now - complete_until);
+                }
+                if now - complete_until >= MAX_STANDSTILL {
+                    return Err(Ended::Standstill);
+                }
+                if age_ms.is_some() {
                     job.succeeded();
                 }
                 position.advance(token);

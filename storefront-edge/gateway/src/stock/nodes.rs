@@ -1,6 +1,6 @@
 //! The inventory's nodes: their order, their cluster, and whether one of this region works.
 
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use futures_util::StreamExt;
 use inventory_api::{ClientError, InventoryClient, StockChange};
@@ -8,13 +8,12 @@ use storefront_edge_traffic::region_address::RegionAddress;
 use storefront_service::background_context;
 use storefront_tls::Tls;
 use storefront_types::Region;
-use time::OffsetDateTime;
 use tokio::time::timeout;
 
 /// Timeout of a request to a node.
 const TIMEOUT: Duration = Duration::from_secs(3);
 
-/// A node with a leader sends a later timestamp every half second.
+/// A node with a leader confirms its stock every half second.
 const MAX_STANDSTILL: Duration = Duration::from_secs(3);
 
 pub(super) struct Node {
@@ -54,9 +53,9 @@ impl Node {
         Ok(view.cluster_id)
     }
 
-    /// Returns true if the node belongs to this cluster, and its timestamp advances beyond `known`.
-    /// While a node catches up, its timestamp advances, but is old.
-    async fn works(&self, cluster: &str, known: Option<OffsetDateTime>) -> bool {
+    /// Returns true if the node belongs to this cluster, and soon has all changes from before this call.
+    async fn works(&self, cluster: &str) -> bool {
+        let began = Instant::now();
         let advances = async {
             let mut changes = self
                 .client
@@ -64,17 +63,15 @@ impl Node {
                 .await
                 .ok()?
                 .boxed();
-            let mut first: Option<OffsetDateTime> = None;
             loop {
-                let as_of = match changes.next().await?.ok()? {
-                    StockChange::Stock { as_of, .. } => Some(as_of),
-                    StockChange::Heartbeat { as_of, .. } => as_of,
-                    StockChange::Compacted { .. } => return None,
-                };
-                if first.is_some() && as_of > first.max(known) {
+                if let StockChange::Heartbeat {
+                    age_ms: Some(age_ms),
+                    ..
+                } = changes.next().await?.ok()?
+                    && Duration::from_millis(age_ms) < began.elapsed()
+                {
                     return Some(());
                 }
-                first = first.or(as_of);
             }
         };
         let same_cluster = async { self.cluster().await.is_ok_and(|known| known == cluster) };
@@ -87,13 +84,8 @@ impl Node {
     }
 }
 
-/// Returns when a node of this region works. `known` returns the last timestamp that this edge has.
-pub(super) async fn near_node_works(
-    nodes: &[Node],
-    cluster: &str,
-    interval: Duration,
-    known: impl Fn() -> Option<OffsetDateTime>,
-) {
+/// Returns when a node of this region works.
+pub(super) async fn near_node_works(nodes: &[Node], cluster: &str, interval: Duration) {
     let near: Vec<&Node> = nodes.iter().filter(|node| node.is_near).collect();
     if near.is_empty() {
         std::future::pending::<()>().await;
@@ -101,7 +93,7 @@ pub(super) async fn near_node_works(
     loop {
         tokio::time::sleep(interval).await;
         for node in &near {
-            if node.works(cluster, known()).await {
+            if node.works(cluster).await {
                 return;
             }
         }

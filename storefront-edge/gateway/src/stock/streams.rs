@@ -253,7 +253,6 @@ impl Drop for Reader {
 mod tests {
     use futures_util::{FutureExt, StreamExt};
     use storefront_types::Sku;
-    use time::OffsetDateTime;
 
     use super::*;
     use crate::stock::table::Level;
@@ -273,12 +272,7 @@ mod tests {
             stall: Duration::from_secs(30),
         };
         let stock = LiveStock::new(limits, CancellationToken::new());
-        stock
-            .freshness
-            .confirm(OffsetDateTime::UNIX_EPOCH, Instant::now());
-        stock
-            .freshness
-            .confirm(OffsetDateTime::now_utc(), Instant::now());
+        stock.freshness.confirm(Duration::ZERO, Instant::now());
         update(&stock, 1, 100);
         stock
     }

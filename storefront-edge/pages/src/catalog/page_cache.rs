@@ -191,7 +191,7 @@ impl PageCache {
                 .stock
                 .changes
                 .is_changed(&page.skus, page.stock_version),
-            has_old_time: shows_time && self.stock.as_of() > page.stock_as_of,
+            has_old_time: shows_time && self.stock.as_of() != page.stock_as_of,
             is_wrong_about_freshness: !page.skus.is_empty()
                 && self.stock.is_current(now) != page.shows_current_stock,
         }

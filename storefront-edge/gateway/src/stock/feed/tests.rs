@@ -12,12 +12,13 @@ use http::StatusCode;
 use serde_json::json;
 use storefront_service::{Readiness, jobs::Jobs};
 use test_support::until;
+use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 
 use super::*;
 use crate::stock::StreamLimits;
 
-/// A node that works, or responds to everything with `503`.
+/// A node of an earlier release, which sends no ages. It works, or responds to everything with `503`.
 #[derive(Default)]
 struct Scripted {
     is_unavailable: AtomicBool,
@@ -49,7 +50,7 @@ async fn answer(State(node): State<Arc<Scripted>>, request: Request) -> Response
                 node.heartbeats.fetch_add(1, Ordering::SeqCst);
                 let behind = Duration::from_secs(3_600 * u64::from(node.is_behind.load(Ordering::SeqCst)));
                 let as_of = OffsetDateTime::now_utc() - behind;
-                let beat = serde_json::to_string(&StockChange::Heartbeat { token: "5".to_owned(), as_of: Some(as_of) }).unwrap();
+                let beat = serde_json::to_string(&StockChange::Heartbeat { token: "5".to_owned(), as_of: Some(as_of), age_ms: None, stream_ms: None }).unwrap();
                 Some((Ok::<_, std::convert::Infallible>(format!("{beat}\n")), (tick, node)))
             });
             Body::from_stream(beats).into_response()
