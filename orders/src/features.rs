@@ -32,7 +32,7 @@ const REDIS_TIMEOUT: Duration = Duration::from_millis(400);
 
 pub(crate) struct Features {
     pub(crate) settings: orders_settings::App,
-    records: orders_records::App,
+    pub(crate) records: orders_records::App,
     stock: orders_stock::App,
     finance: orders_finance::App,
     pub(crate) checkout: orders_checkout::App,
@@ -54,6 +54,7 @@ impl Features {
         let links = OrderLinks::new(sql.clone(), &args.shop_url);
         let tls = args.inventory_tls.clone().open()?;
         let inventory = InventoryClient::new(args.inventory.clone()).with_tls(tls.as_ref());
+        let inventory = inventory.with_witness();
         let states = states.with_inventory(inventory.clone());
         let redis = connect_redis(&args.redis_url, orders_db::scaled(REDIS_TIMEOUT))?;
         let references = References::new(redis.clone());

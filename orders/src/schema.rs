@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
+use inventory_api::InventoryClient;
 use orders_db::{Connections, DatabaseError};
-use orders_records::OrderLinks;
+use orders_records::{OrderLinks, recall_position};
 use orders_settings::{BusinessStore, CurrentSettings, SettingStore};
 use storefront_service::{Readiness, jobs::Job};
 use storefront_types::Country;
@@ -32,6 +33,7 @@ pub(crate) struct SchemaKeeper {
     pub(crate) links: OrderLinks,
     pub(crate) settings: CurrentSettings,
     pub(crate) business: BusinessStore,
+    pub(crate) inventory: InventoryClient,
     pub(crate) first_country: Option<Country>,
     pub(crate) readiness: Readiness,
     pub(crate) is_migrated: CancellationToken,
@@ -48,11 +50,12 @@ impl SchemaKeeper {
         self.sql.warm_up();
         let mut sells_without_schema = false;
         let mut is_first_attempt = true;
-        while let Err(error) = self.migrate(is_first_attempt).await {
+        while let Err(error) = self.prepare(is_first_attempt).await {
             let reason = format!("the schema is not migrated yet: {error}");
             if !sells_without_schema && error.is_outage() && self.settings.get().await.is_some() {
                 tracing::warn!("selling without PostgreSQL, which records the orders later");
                 sells_without_schema = true;
+                self.inventory.start_selling();
                 self.readiness.set("database", Ok(()));
             }
             if sells_without_schema {
@@ -64,10 +67,16 @@ impl SchemaKeeper {
             is_first_attempt = false;
             job.pause(RETRY).await;
         }
+        self.inventory.start_selling();
         self.readiness.set("database", Ok(()));
         self.readiness.report_problem("database", None);
         self.is_migrated.cancel();
         orders_db::keep_months_ahead(self.sql, job).await;
+    }
+
+    async fn prepare(&self, is_first_attempt: bool) -> Result<(), DatabaseError> {
+        self.migrate(is_first_attempt).await?;
+        recall_position(&self.sql, &self.inventory).await
     }
 
     async fn migrate(&self, is_first_attempt: bool) -> Result<(), DatabaseError> {

@@ -59,6 +59,7 @@ fn start(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Job
         links: features.checkout.links.clone(),
         settings: features.settings.current.clone(),
         business: features.settings.business.clone(),
+        inventory: features.records.inventory.clone(),
         first_country,
         readiness: readiness.clone(),
         is_migrated: CancellationToken::new(),

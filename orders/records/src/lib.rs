@@ -75,6 +75,7 @@ pub use record_error::RecordError;
 pub use recovery::{
     coupon_use::{RECOUNT_VERSION, recount_coupons},
     effects::look_again,
+    inventory_position::recall_position,
     loss::Loss,
     orders::{OrderRecovery, Pass, record_now},
     replay::{credit_again_since, withhold_again_since},

@@ -5,6 +5,7 @@ pub(crate) mod claims;
 pub(crate) mod coupon_use;
 pub(crate) mod effects;
 pub(crate) mod holds;
+pub(crate) mod inventory_position;
 pub(crate) mod loss;
 mod lost_restocks;
 pub(crate) mod orders;

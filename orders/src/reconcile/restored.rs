@@ -47,10 +47,12 @@ type Row = (Uuid, Vec<String>, Vec<i64>);
 const FENCE_DELAY: Duration = Duration::from_secs(3);
 
 /// Makes all instances of `orders` ignore the cluster that this one replaces. It may only be cut off.
+/// They also forget its log positions.
 pub(crate) async fn fence(url: &str, term: u64) -> anyhow::Result<()> {
     let mut sql = PgConnection::connect(url).await?;
-    let fence =
-        sqlx::query("update rewind_guard set inventory_term = greatest(inventory_term, $1)");
+    let fence = sqlx::query(
+        "update rewind_guard set inventory_term = greatest(inventory_term, $1), inventory_position = null, inventory_resets = inventory_resets + 1",
+    );
     fence.bind(term.cast_signed()).execute(&mut sql).await?;
     tokio::time::sleep(FENCE_DELAY).await;
     Ok(())

@@ -125,6 +125,16 @@ impl Reporter {
 
     fn problems(&self, exchanged: &anyhow::Result<LeaderStatus>) -> Vec<ShopProblem> {
         let mut problems = Vec::new();
+        let is_behind = exchanged
+            .as_ref()
+            .is_ok_and(|status| status.placement.is_behind);
+        if is_behind || self.inventory.lost_position().is_some() {
+            let detail = "the inventory has lost changes that it had confirmed, and would sell their units again. \
+                Look for newer data directories of its nodes. If there are none, run `orders reconcile`";
+            let problem =
+                ShopProblem::stopping_sales("inventory_behind", detail, "inventory-behind");
+            problems.push(problem);
+        }
         match exchanged {
             Err(error) => problems.push(ShopProblem::no_leader(format!("{error:#}"))),
             Ok(status) => {

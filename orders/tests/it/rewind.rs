@@ -18,7 +18,7 @@ use super::{
 };
 
 /// Copies the database of a stopped shop, and returns the URL of the copy.
-async fn copy(running: &Running) -> String {
+pub(crate) async fn copy(running: &Running) -> String {
     let (_, name) = running.database_url.rsplit_once('/').unwrap();
     let mut server = PgConnection::connect(&postgres_url()).await.unwrap();
     let create = format!("create database {name}_copy template {name}");
@@ -73,7 +73,7 @@ async fn invoices_become(running: &Running, expected: &[i64]) {
     .await;
 }
 
-async fn reconcile(running: &Running) {
+pub(crate) async fn reconcile(running: &Running) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
     command
         .args(["reconcile", "--inventory-plaintext"])

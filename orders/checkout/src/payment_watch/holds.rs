@@ -64,9 +64,12 @@ pub(crate) async fn watch_holds(recovery: PaymentRecovery, job: Job) {
 
 fn waiting_for_payment(reservation: &Reservation) -> Option<(OrderId, Hold)> {
     let order = AcceptedOrder::of(reservation).filter(|order| order.payment.is_some())?;
+    let began = order.placed_at().unix_timestamp();
+    // Both stamps are on the inventory's clock, so only their difference means something here.
+    let ttl = reservation.expires_at? - reservation.changes.first()?.at;
     let hold = Hold {
-        began: order.placed_at().unix_timestamp(),
-        ends: reservation.expires_at?.unix_timestamp(),
+        began,
+        ends: began + ttl.whole_seconds(),
     };
     Some((order_id(reservation.id), hold))
 }

@@ -21,12 +21,17 @@ pub(super) fn idle_pause(min_age: Duration) -> Duration {
 pub(super) struct Scan {
     state: ReservationState,
     cursor: Option<String>,
+    /// It has read the last page at least once.
+    pub(super) has_finished: bool,
 }
 
 impl Scan {
     pub(super) fn of(state: ReservationState) -> Self {
-        let cursor = None;
-        Self { state, cursor }
+        Self {
+            state,
+            cursor: None,
+            has_finished: false,
+        }
     }
 
     /// Begins again after the last page.
@@ -38,6 +43,7 @@ impl Scan {
         let page = inventory.reservation_page(&context, self.state, self.cursor.as_deref());
         let page = page.await?;
         self.cursor = page.next_cursor;
+        self.has_finished |= self.cursor.is_none();
         Ok(page.items)
     }
 

@@ -37,6 +37,8 @@ struct Sweep {
     turns: Turns,
     /// Of the holds that ended without a sale.
     scans: [Scan; 2],
+    /// The latest stamp of their ends, on the inventory's clock.
+    last_stamp: i64,
     /// When a payment without an order last became possible.
     last_end: i64,
     last_due: i64,
@@ -54,6 +56,7 @@ impl PaymentRecovery {
             turns: Turns::new(self.checkouts.services.inventory.clone()),
             recovery: self,
             scans: [ReservationState::Expired, ReservationState::Released].map(Scan::of),
+            last_stamp: 0,
             last_end: 0,
             last_due: 0,
             place: None,
@@ -83,15 +86,24 @@ impl Sweep {
 
     async fn take_turn(&mut self) -> Result<bool, ClientError> {
         let services = &self.recovery.checkouts.services;
-        let mut ends = Vec::from_iter(self.recovery.settlement.payments.last_stray());
+        let is_starting = self.scans.iter().any(|scan| !scan.has_finished);
+        let mut stamp = 0;
         for scan in &mut self.scans {
             let holds = scan.next_page(&*services.inventory).await?;
             let changes = holds.iter().filter_map(|hold| hold.changes.last());
-            ends.extend(changes.map(|end| end.at));
+            stamp = changes
+                .map(|end| end.at.unix_timestamp())
+                .fold(stamp, i64::max);
         }
-        let ends = ends.into_iter().map(OffsetDateTime::unix_timestamp);
-        self.last_end = ends.fold(self.last_end, i64::max);
         let now = OffsetDateTime::now_utc().unix_timestamp();
+        if stamp > self.last_stamp {
+            self.last_stamp = stamp;
+            let ended = schedule::ended_at(now, stamp, is_starting);
+            self.last_end = self.last_end.max(ended);
+        }
+        if let Some(stray) = self.recovery.settlement.payments.last_stray() {
+            self.last_end = self.last_end.max(stray.unix_timestamp());
+        }
         let min_interval = self.recovery.older_than.as_secs().cast_signed();
         let (due, url) = match schedule::after_expiry(now, self.last_end, min_interval) {
             Some(due) => (due, &*services.shop_url),

@@ -18,7 +18,7 @@ use time::OffsetDateTime;
 use tokio::sync::Mutex;
 use uuid::Uuid;
 
-use super::{loss::Loss, orders::record};
+use super::{inventory_position::StoredPosition, loss::Loss, orders::record};
 use crate::OrderStore;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
@@ -26,8 +26,11 @@ const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// Even an idle database gets a checkpoint this often, because a comparison reads everything since.
 const CHECKPOINT_INTERVAL: Duration = Duration::from_secs(60);
 
-/// The clocks of PostgreSQL and the inventory differ by less.
-const MAX_SKEW: Duration = Duration::from_secs(60);
+/// Work that began this long before a checkpoint may have committed after it.
+const MAX_IN_FLIGHT: Duration = Duration::from_secs(60);
+
+/// A checkpoint waits no longer for the inventory's position.
+const POSITION_DEADLINE: Duration = Duration::from_secs(1);
 
 /// The holds after a loss are one transaction, which lists each open order.
 const HOLD_DEADLINE: Duration = Duration::from_secs(10 * 60);
@@ -73,6 +76,7 @@ const HOLD_OPEN_ORDERS: &str = "
 
 const READ: &str = "
     select incarnation, checked_until, inventory_term, database_incarnation() as current, now(),
+        checked_log_time, inventory_position, inventory_resets,
         origin is distinct from database_origin() as is_copy,
         pg_snapshot_xmax(pg_current_snapshot())::text::bigint <> checked_xid + 1 as has_writes,
         (select count(*) from restored_order) as restored,
@@ -91,7 +95,10 @@ pub struct RewindGuard {
 struct Checkpoint {
     incarnation: Option<String>,
     checked_until: OffsetDateTime,
+    checked_log_time: Option<OffsetDateTime>,
     inventory_term: i64,
+    #[sqlx(flatten)]
+    stored: StoredPosition,
     current: String,
     now: OffsetDateTime,
     /// The database was restored from a dump since the checkpoint.
@@ -99,6 +106,13 @@ struct Checkpoint {
     has_writes: bool,
     restored: i64,
     has_loss: bool,
+}
+
+/// How far the inventory's log had come before a checkpoint. The stored values stay where it is unknown.
+#[derive(Default)]
+struct LogMark {
+    time: Option<OffsetDateTime>,
+    position: Option<String>,
 }
 
 /// What PostgreSQL lacks.
@@ -157,15 +171,29 @@ impl RewindGuard {
         Ok(placement.and_then(|placement| placement.restored_at))
     }
 
+    async fn log_mark(&self) -> LogMark {
+        let inventory = self.inventory.clone().with_deadline(POSITION_DEADLINE);
+        let placement = inventory.placement(&background_context()).await;
+        let clock = placement.ok().flatten().and_then(|found| found.log_clock);
+        let position = inventory.position_to_store();
+        LogMark {
+            time: clock.map(|of| OffsetDateTime::UNIX_EPOCH + Duration::from_millis(of.applied_ms)),
+            position: position.and_then(|position| serde_json::to_string(&position).ok()),
+        }
+    }
+
     /// `unreported` is a checkpoint that the inventory lacks.
     async fn pass(&self, unreported: &mut Option<OffsetDateTime>) -> anyhow::Result<()> {
         let mut last = self.read().await?;
         self.inventory
             .require_term(last.inventory_term.cast_unsigned());
+        last.stored.recall(&self.inventory);
+        last.stored.keep_loss(&self.sql, &self.inventory).await?;
         metrics::gauge!("orders_restored_orders").set(last.restored as f64);
         if !last.is_compared() {
             self.compare(&last).await?;
             last = self.read().await?;
+            last.stored.recall(&self.inventory);
             *unreported = last.is_compared().then_some(last.checked_until);
         }
         let age = last.now - last.checked_until;
@@ -173,7 +201,8 @@ impl RewindGuard {
         if last.is_compared()
             && (last.has_writes && age.abs() >= POLL_INTERVAL / 2 || age >= CHECKPOINT_INTERVAL)
         {
-            let saved = within(save(&self.sql, &last, last.now)).await?;
+            let mark = self.log_mark().await;
+            let saved = within(save(&self.sql, &last, last.now, mark)).await?;
             *unreported = saved.filter(|_| last.has_writes).or(*unreported);
         }
         if let Some(at) = *unreported {
@@ -227,7 +256,9 @@ impl RewindGuard {
         }
         // An order that the former primary confirmed may still be on its way to the inventory.
         tokio::time::sleep(DEFAULT_DEADLINE).await;
-        let since = from - MAX_SKEW;
+        let lost_since = from - MAX_IN_FLIGHT;
+        // The inventory lists by its own clock, which may be behind PostgreSQL's.
+        let since = lost_since.min(last.checked_log_time.unwrap_or(lost_since));
         let context = background_context();
         let watermark = self.inventory.watermark(&context).await?.at_ms;
         let watermark = OffsetDateTime::UNIX_EPOCH + Duration::from_millis(watermark);
@@ -255,7 +286,13 @@ impl RewindGuard {
         );
         let has_lost_orders = within(has_lost_orders.fetch_one(&self.sql)).await?;
         let is_lost = is_behind || has_lost_orders || (last.is_copy && restored_at.is_some());
-        ledger::follow(&self.sql, &self.inventory, since, is_lost).await?;
+        ledger::follow(
+            &self.sql,
+            &self.inventory,
+            since,
+            is_lost.then_some(lost_since),
+        )
+        .await?;
         let gap = is_lost.then(|| Gap {
             from,
             until: (is_behind && restored_at.is_none()).then_some(watermark),
@@ -297,7 +334,9 @@ impl RewindGuard {
         let finish = async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            if save(&mut *transaction, last, at).await?.is_some()
+            if save(&mut *transaction, last, at, LogMark::default())
+                .await?
+                .is_some()
                 && let Some(gap) = &gap
             {
                 hold(&mut transaction, gap).await?;
@@ -326,7 +365,7 @@ async fn hold(sql: &mut PgConnection, gap: &Gap) -> sqlx::Result<()> {
     sql.execute("update payout_guard set checked_table = null")
         .await?;
     sqlx::query(ADD_NOTES).bind(NOTE).execute(&mut *sql).await?;
-    let keys = sqlx::query(GIVE_KEYS_AGAIN).bind(gap.from - MAX_SKEW);
+    let keys = sqlx::query(GIVE_KEYS_AGAIN).bind(gap.from - MAX_IN_FLIGHT);
     keys.execute(&mut *sql).await?;
     let orders = sqlx::query(HOLD_OPEN_ORDERS).bind(gap.from).bind(gap.until);
     orders.execute(&mut *sql).await?;
@@ -340,13 +379,19 @@ async fn save(
     sql: impl PgExecutor<'_>,
     last: &Checkpoint,
     at: OffsetDateTime,
+    mark: LogMark,
 ) -> sqlx::Result<Option<OffsetDateTime>> {
-    // The clock of a new primary may be behind.
+    // The clock of a new primary may be behind. A position replaces only one that the inventory has shown
+    // to contain.
     let save = sqlx::query_scalar(
         "update rewind_guard set incarnation = $1, origin = database_origin(), checked_xid = pg_current_xact_id()::text::bigint,
-             checked_until = greatest($2, checked_until + interval '1 millisecond')
+             checked_until = greatest($2, checked_until + interval '1 millisecond'), checked_log_time = coalesce($4, checked_log_time),
+             inventory_position = coalesce(case when inventory_position is not distinct from $6 and inventory_resets = $7 then $5 end, inventory_position)
          where database_incarnation() = $1 and incarnation is not distinct from $3 returning checked_until",
     );
     let save = save.bind(&last.current).bind(at).bind(&last.incarnation);
+    let save = save.bind(mark.time).bind(mark.position);
+    let save = save.bind(&last.stored.inventory_position);
+    let save = save.bind(last.stored.inventory_resets);
     save.fetch_optional(sql).await
 }

@@ -41,12 +41,13 @@ const RECEIVE_DELIVERIES: &str = "
         state = case when units >= quantity then 'received' else state end
     from (select delivery_id, sum(units)::bigint as units from found group by 1) sums where id = delivery_id";
 
-/// Safe to repeat. Without `is_lost`, the last second may still be.
+/// Safe to repeat. `since` is on the inventory's clock, and `lost_since` on PostgreSQL's. Without a known
+/// loss, the last second may still be lost.
 pub(super) async fn follow(
     sql: &Connections,
     inventory: &InventoryClient,
     since: OffsetDateTime,
-    is_lost: bool,
+    lost_since: Option<OffsetDateTime>,
 ) -> anyhow::Result<()> {
     let context = background_context();
     let mut cursor = None;
@@ -57,10 +58,10 @@ pub(super) async fn follow(
         let keep = sqlx::query(KEEP_RECEIPTS).bind(Json(&page.items));
         within(keep.execute(sql)).await?;
         for SkuMovement { sku, movement } in &page.items {
-            recount_if_limit_changed(sql, (sku, movement), is_lost.then_some(since)).await?;
+            recount_if_limit_changed(sql, (sku, movement), lost_since).await?;
             match (gift_card_of(sku), movement.kind) {
                 (Some(card), MovementKind::Received) => restore_card(sql, card, movement).await?,
-                (Some(card), MovementKind::Adjusted) if is_lost => {
+                (Some(card), MovementKind::Adjusted) if lost_since.is_some() => {
                     restore_block(sql, inventory, card, sku).await?;
                 }
                 _ => {}
