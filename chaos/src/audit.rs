@@ -19,6 +19,7 @@ use inventory_api::{Consistency, InventoryClient};
 use orders_payments::Statement;
 use sqlx::{Connection, PgConnection, Row};
 use storefront_types::{CallContext, MAX_PAGE_LIMIT};
+use time::OffsetDateTime;
 use uuid::Uuid;
 
 use crate::check::{
@@ -142,7 +143,8 @@ pub async fn read_stores(
         .await
         .context("cannot reach PostgreSQL")?;
     let mut audit = Audit {
-        clock_ms: reservations::clock_ms(&client, &context).await?,
+        log_time_ms: reservations::log_time_ms(&client, &context).await?,
+        own_time_ms: reservations::ms(OffsetDateTime::now_utc()),
         grace_ms: u64::try_from(grace.as_millis()).unwrap_or(u64::MAX),
         totals: StoreTotals::default(),
         suspects: Vec::new(),
@@ -229,7 +231,8 @@ fn is_own(sku: &str) -> bool {
 
 /// The state of an audit.
 struct Audit {
-    clock_ms: u64,
+    log_time_ms: u64,
+    own_time_ms: u64,
     grace_ms: u64,
     totals: StoreTotals,
     /// Orders that looked wrong at first. They may have been on their way from the inventory to
@@ -308,7 +311,12 @@ impl Audit {
         reservation: Option<&ReservationSummary>,
         record: Option<&OrderRecord>,
     ) -> Option<Difference> {
-        compare(reservation, record, self.clock_ms, self.grace_ms)
+        let clock_ms = match reservation {
+            Some(_) => self.log_time_ms,
+            // The inventory has forgotten an order that is old by its clock, or by the shop's.
+            None => self.log_time_ms.max(self.own_time_ms),
+        };
+        compare(reservation, record, clock_ms, self.grace_ms)
     }
 
     /// Reads the suspects again, and keeps those that still differ.

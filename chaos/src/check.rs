@@ -39,8 +39,8 @@ pub(crate) use recovered::downtime;
 pub use recovered::{Observed, RECOVERED, RecoveryLimits, recovered};
 pub use shelf::{SHELF, shelf};
 pub use sold_out::{SOLD_OUT, sold_out};
-pub(crate) use stale::with_later_leaders;
 pub use stale::{BOUNDED_STALENESS, bounded_staleness};
+pub(crate) use stale::{IN_LOG_NS, with_later_leaders};
 
 /// The audit decides these three, because they need the stored orders.
 pub const MONEY: &str = "money";

@@ -13,6 +13,7 @@ mod inventory_task;
 mod journeys;
 mod latencies;
 pub(crate) mod leader;
+mod log_clock;
 mod lookup;
 mod meter;
 mod node_reads;

@@ -16,19 +16,19 @@ use crate::check::{ReservationSummary, lines};
 /// Pages in the queue. Four pages of 2,000 reservations need two megabytes.
 const MAX_QUEUED_PAGES: usize = 4;
 
-/// The time in milliseconds since 1970. Fails if the inventory does not respond.
-pub(super) async fn clock_ms(
+/// The time on the clock that stamps reservations, in milliseconds since 1970. An earlier release does
+/// not tell it, so this machine's clock stands in.
+pub(super) async fn log_time_ms(
     client: &InventoryClient,
     context: &CallContext,
 ) -> anyhow::Result<u64> {
-    client
-        .cluster(context)
-        .await
-        .context("cannot reach the inventory")?;
-    Ok(ms(OffsetDateTime::now_utc()))
+    let placement = client.placement(context).await;
+    let placement = placement.context("cannot reach the inventory")?;
+    let clock = placement.and_then(|placement| placement.log_clock);
+    Ok(clock.map_or_else(|| ms(OffsetDateTime::now_utc()), |clock| clock.now_ms))
 }
 
-fn ms(at: OffsetDateTime) -> u64 {
+pub(super) fn ms(at: OffsetDateTime) -> u64 {
     u64::try_from(at.unix_timestamp_nanos() / 1_000_000).unwrap_or_default()
 }
 

@@ -11,12 +11,12 @@ use crate::{
 
 pub const BOUNDED_STALENESS: &str = "bounded_staleness";
 
-/// Maximum difference between the clocks of the inventory and of the run. NTP synchronises both.
+/// Maximum difference between the clocks of the shop and of the run. NTP synchronises both.
 const CLOCKS_NS: u64 = 250_000_000;
 
 /// The leader assigns the time of a change before a quorum has it. Without a quorum after 4 s, the
 /// client gets an error.
-const IN_LOG_NS: u64 = 4_000_000_000;
+pub(crate) const IN_LOG_NS: u64 = 4_000_000_000;
 
 /// After a fault heals, an edge may need this long to reconnect to the stock feed.
 const CATCHES_UP_NS: u64 = 10_000_000_000;
@@ -113,7 +113,7 @@ pub fn bounded_staleness(shop: &[ShopLine], bound_ns: u64, faults: &[Fault]) -> 
 }
 
 /// How much too early the time of a change before this look can be. While the leader's clock is
-/// behind, the time of the log stands still.
+/// behind, the log's clock runs slowly, or stands still in an earlier release.
 fn early_ns(look: &Look, faults: &[Fault]) -> u64 {
     let stood_still = faults
         .iter()
@@ -149,7 +149,8 @@ fn wrong(look: &Look, levels: &[&Level], bound_ns: u64, early_ns: u64) -> Option
         levels.iter().enumerate().any(|(at, level)| {
             let until = levels
                 .get(at + 1)
-                .map_or(u64::MAX, |next| next.at.saturating_add(CLOCKS_NS + late_ns));
+                .map_or(u64::MAX, |next| next.at_latest.unwrap_or(next.at))
+                .saturating_add(CLOCKS_NS + late_ns);
             level.value == look.value && level.at.saturating_sub(CLOCKS_NS) <= to && until >= from
         })
     };
@@ -159,6 +160,9 @@ fn wrong(look: &Look, levels: &[&Level], bound_ns: u64, early_ns: u64) -> Option
             look.value,
             bound_ns / 1_000_000
         ));
+    }
+    if look.as_of > look.ret.saturating_add(CLOCKS_NS) {
+        return said("the edge dated its stock in the future".to_owned());
     }
     let age_ns = look.call.saturating_sub(look.as_of);
     if age_ns > bound_ns.saturating_add(CLOCKS_NS) {
@@ -186,6 +190,7 @@ mod tests {
                 sku: sku(),
                 ver,
                 at: at * SECOND,
+                at_latest: None,
                 value,
             })
         });
@@ -213,6 +218,7 @@ mod tests {
             (9, 14, 15, "at no time of the last 2000 ms"),
             (8, 40, 41, "at no time"),
             (7, 30, 41, "reported an age of 11000 ms"),
+            (7, 1_241, 41, "in the future"),
         ];
         for (value, as_of, at, what) in planted {
             let verdict = bounded_staleness(&shop(value, as_of, at), 2 * SECOND, &[]);

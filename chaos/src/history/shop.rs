@@ -142,8 +142,11 @@ pub struct Look {
 pub struct Level {
     pub sku: String,
     pub ver: u64,
-    /// The log time of the change. Nanoseconds since the run began, or 0 if earlier.
+    /// The time of the change. Nanoseconds since the run began, or 0 if earlier.
     pub at: u64,
+    /// The log's clock was wrong, so the run knows only that the change came between `at` and this.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub at_latest: Option<u64>,
     pub value: u64,
 }
 

@@ -8,7 +8,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use deploy_api::{Process, ProcessKind, Topology};
-use futures_util::future::{join, join5};
+use futures_util::future::{join, join3, join5};
 use indicatif::ProgressBar;
 use inventory_api::InventoryClient;
 use storefront_types::Sku;
@@ -29,6 +29,7 @@ use super::{
     client_pool::ClientPool,
     codes::Codes,
     inventory_task::{InventoryTask, receive},
+    log_clock::Readings,
     lookup, node_reads,
     sale::Sale,
     shop::Shop,
@@ -168,8 +169,13 @@ pub(crate) async fn drive_with(
         let _ = end.send(true);
         meter.now() / 1_000_000
     };
-    let (length_ms, (leader_terms, replicas)) =
-        join(clients, watch::inventory(nodes.clone(), meter, ended)).await;
+    let readings = Readings::take(&pool.client, meter, ended.clone());
+    let (length_ms, (leader_terms, replicas), readings) = join3(
+        clients,
+        watch::inventory(nodes.clone(), meter, ended),
+        readings,
+    )
+    .await;
     progress.set_message("looking up the results");
     let (samples, load) = meter.samples();
     if let Some(assistant) = &shop.assistant
@@ -182,7 +188,7 @@ pub(crate) async fn drive_with(
     shop_written.end().await?;
     let lines = read_shop(&plan.shop)?;
     let (writer, shop_written) = Writer::append(&plan.shop)?;
-    let orders = lookup::shop(topology, &pool.client, &lines, began_at, &writer).await;
+    let orders = lookup::shop(topology, &pool.client, &lines, began_at, &readings, &writer).await;
     drop(writer);
     shop_written.end().await?;
     let ids = finish(pool, pool_written, meter, &plan.history).await?;

@@ -25,6 +25,7 @@ use super::{
     Meter,
     client_pool::{ClientPool, Request, Response},
     inventory_task::read,
+    log_clock::Readings,
 };
 use crate::history::{FinalState, Found, Level, Line, Op, Operation, Out, ShopLine, Writer};
 
@@ -191,6 +192,7 @@ pub(super) async fn shop(
     client: &InventoryClient,
     lines: &[ShopLine],
     began_at: OffsetDateTime,
+    readings: &Readings,
     writer: &Writer<ShopLine>,
 ) -> anyhow::Result<()> {
     let mut orders = BTreeSet::new();
@@ -229,7 +231,7 @@ pub(super) async fn shop(
         writer.write(ShopLine::Found(found)).await;
     }
     stream::iter(skus)
-        .map(|sku| async move { levels(client, &Sku::parse(&sku)?, began_at, writer).await })
+        .map(|sku| async move { levels(client, &Sku::parse(&sku)?, began_at, readings, writer).await })
         .buffer_unordered(MAX_CONCURRENCY)
         .try_collect()
         .await
@@ -374,6 +376,7 @@ async fn levels(
     client: &InventoryClient,
     sku: &Sku,
     began_at: OffsetDateTime,
+    readings: &Readings,
     writer: &Writer<ShopLine>,
 ) -> anyhow::Result<()> {
     let since =
@@ -406,6 +409,7 @@ async fn levels(
                     sku,
                     ver,
                     at,
+                    at_latest: None,
                     value: u64::try_from(value).unwrap_or_default(),
                 }))
                 .await;
@@ -418,12 +422,14 @@ async fn levels(
                 .sum::<i64>();
             let sku = sku.to_string();
             let ver = movement.version;
-            let at = since(movement.at);
+            let stamp_ms = u64::try_from(movement.at.unix_timestamp_nanos() / 1_000_000)?;
+            let (at, at_latest) = readings.date(stamp_ms, since(movement.at));
             writer
                 .write(ShopLine::Level(Level {
                     sku,
                     ver,
                     at,
+                    at_latest,
                     value: u64::try_from(value).unwrap_or_default(),
                 }))
                 .await;

@@ -1,6 +1,9 @@
 //! An audit of a real inventory and a real PostgreSQL while orders arrive.
 
-use std::{path::Path, time::Duration};
+use std::{
+    path::{Path, PathBuf},
+    time::Duration,
+};
 
 use chaos::{
     audit,
@@ -41,9 +44,18 @@ const RECORD: &str = "with placed as (insert into shop_order select id, now() fr
     insert into order_item select id, 0, 'CUP', 1 from placed";
 
 pub(crate) async fn start_inventory(data: &Path, stop: &CancellationToken) -> InventoryClient {
+    start_with_clock(data, None, stop).await
+}
+
+async fn start_with_clock(
+    data: &Path,
+    offset_file: Option<PathBuf>,
+    stop: &CancellationToken,
+) -> InventoryClient {
     let [client, raft] = [(); 2].map(|()| free_address());
     let line = single_node("test", data, client, raft);
-    let config = inventory_raft::Config::parse_from(line);
+    let mut config = inventory_raft::Config::parse_from(line);
+    config.clock_offset_file = offset_file;
     let listeners = config.listen.bind().await.unwrap();
     let raft = RaftListener::bind(&config).await.unwrap();
     let stop = stop.clone();
@@ -65,9 +77,9 @@ pub(crate) fn context() -> CallContext {
 }
 
 /// The inventory accepts this many orders of one cup each.
-async fn sell(inventory: &InventoryClient) -> Vec<Uuid> {
+async fn sell(inventory: &InventoryClient, orders: u32) -> Vec<Uuid> {
     let sku = Sku::parse("CUP").unwrap();
-    let quantity = Quantity::new(ORDERS).unwrap();
+    let quantity = Quantity::new(orders).unwrap();
     let received = ReceiveRequest {
         id: CommandId::new(Uuid::now_v7()),
         sku: sku.clone(),
@@ -75,7 +87,7 @@ async fn sell(inventory: &InventoryClient) -> Vec<Uuid> {
         quantity,
     };
     inventory.receive(&context(), &received).await.unwrap();
-    let ids: Vec<Uuid> = (0..ORDERS).map(|_| Uuid::now_v7()).collect();
+    let ids: Vec<Uuid> = (0..orders).map(|_| Uuid::now_v7()).collect();
     let purchase = |id: &Uuid| {
         let line = LineRequest {
             sku: sku.clone(),
@@ -112,7 +124,7 @@ async fn orders_that_are_recorded_during_an_audit_are_no_differences() {
     let url = database("audit").await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
     sqlx::raw_sql(TABLES).execute(&mut sql).await.unwrap();
-    let ids = sell(&inventory).await;
+    let ids = sell(&inventory, ORDERS).await;
 
     // This lock stops the audit after its snapshot of PostgreSQL, until every order but one is
     // recorded.
@@ -154,4 +166,33 @@ async fn orders_that_are_recorded_during_an_audit_are_no_differences() {
     assert_eq!(totals.more, 0);
     assert_eq!(totals.reservations, u64::from(ORDERS));
     assert_eq!(totals.ordered["CUP"], u64::from(ORDERS) - 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn an_unrecorded_order_is_found_although_its_stamp_is_in_the_future() {
+    let folder = tempfile::tempdir().unwrap();
+    let stop = CancellationToken::new();
+    let _stop = stop.clone().drop_guard();
+    let clock = folder.path().join("clock");
+    std::fs::write(&clock, "1200000").unwrap();
+    let inventory = start_with_clock(&folder.path().join("node"), Some(clock.clone()), &stop).await;
+    let url = database("audit").await;
+    let mut sql = PgConnection::connect(&url).await.unwrap();
+    sqlx::raw_sql(TABLES).execute(&mut sql).await.unwrap();
+    let lost = sell(&inventory, 1).await[0];
+    std::fs::write(&clock, "0").unwrap();
+    let found = inventory
+        .reservation(&context(), ReservationId::new(lost))
+        .await;
+    let stamp = found.unwrap().unwrap().changes[0].at;
+    assert!(stamp > time::OffsetDateTime::now_utc() + Duration::from_mins(19));
+
+    eventually("the finding", async || {
+        let grace = Duration::from_millis(500);
+        let progress = ProgressBar::hidden();
+        let totals = audit::read_stores(inventory.clone(), &url, grace, &progress).await;
+        let is_lost = |found: &_| matches!(found, Difference::OrderNotRecorded { order, .. } if *order == lost);
+        totals.unwrap().differences.into_iter().find(is_lost)
+    })
+    .await;
 }

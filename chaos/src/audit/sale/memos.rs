@@ -9,7 +9,10 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::report::{Guarantee, SaleReport};
-use crate::audit::Inventory;
+use crate::audit::{
+    Inventory,
+    reservations::{log_time_ms, ms},
+};
 
 /// Above the limit of `orders`.
 const MAX_JSON_BYTES: usize = 2 * 1024 * 1024;
@@ -32,7 +35,7 @@ pub(super) async fn check(
 ) -> anyhow::Result<()> {
     let mut cursor = None;
     // A shop that sells always has newer memos.
-    let until = OffsetDateTime::now_utc();
+    let until = log_time_ms(client, context).await?;
     loop {
         let page = client.kept_memos(context, OffsetDateTime::UNIX_EPOCH, cursor.as_deref());
         let Some(page) = page.await.context("cannot reach the inventory")? else {
@@ -56,7 +59,7 @@ pub(super) async fn check(
         }
         let changes = page.items.iter().flat_map(|kept| &kept.changes);
         cursor = page.next_cursor;
-        if cursor.is_none() || changes.map(|change| change.at).min() > Some(until) {
+        if cursor.is_none() || changes.map(|change| ms(change.at)).min() > Some(until) {
             return Ok(());
         }
     }
