@@ -68,7 +68,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          summary: "The edges in {{ $labels.region }} reach no instance of orders that can sell"
+          summary: "The edges in {{ $labels.region }} reach no instance of orders that can sell, or have no valid certificate"
           runbook_url: docs/runbooks/region-partition.md
 
   - name: inventory

@@ -51,7 +51,7 @@ pub enum AlarmKind {
     /// A voter still counts for a quorum, but has a wrong clock, is nearly full, or cannot connect to
     /// a quorum itself. Other nodes raise this alarm for it, too.
     UnfitToLead,
-    /// Most clocks were ahead. The ledger's clock never goes back, so it waits for them.
+    /// Most clocks were ahead. The ledger's clock never goes back, so it runs slowly until they reach it.
     LedgerClockAhead,
 }
 

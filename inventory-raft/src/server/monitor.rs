@@ -252,7 +252,7 @@ impl Monitor {
                 AlarmKind::LedgerClockAhead,
                 (ledger_ahead_ms > MAX_LEDGER_AHEAD_MS).then(|| {
                     format!(
-                        "the ledger's clock is {} s ahead, and stands still for that long",
+                        "the ledger's clock is {} s ahead, and runs at half speed until it is right",
                         ledger_ahead_ms / 1_000
                     )
                 }),
