@@ -123,7 +123,7 @@ impl LogStore {
         let log = RaftLog::open(Arc::new(config))?;
         Ok(Self {
             log: Arc::new(Mutex::new(log)),
-            mark: SyncMark::start(data_dir),
+            mark: SyncMark::start(data_dir)?,
             max_read: MAX_READ,
             #[cfg(feature = "simulation")]
             simulated_sync: None,

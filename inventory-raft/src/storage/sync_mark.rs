@@ -6,7 +6,7 @@
 //! but is never ahead of it.
 
 use std::{
-    fs::OpenOptions,
+    fs::File,
     io,
     os::unix::fs::FileExt,
     path::{Path, PathBuf},
@@ -61,7 +61,9 @@ pub(super) fn create(data_dir: &Path, position: u64) -> io::Result<()> {
 
 /// The mark of an open log. Dropping it writes the last position.
 pub(super) struct SyncMark {
-    data_dir: PathBuf,
+    path: PathBuf,
+    /// Stays open, because a burst of connections can use up the descriptors.
+    file: File,
     synced: AtomicU64,
     /// The position in the file. Locked during a write.
     written: Mutex<u64>,
@@ -71,15 +73,20 @@ pub(super) struct SyncMark {
 
 impl SyncMark {
     /// Starts the task that writes the mark.
-    pub(super) fn start(data_dir: &Path) -> Arc<Self> {
+    pub(super) fn start(data_dir: &Path) -> io::Result<Arc<Self>> {
+        let path = data_dir.join(FILE);
+        if !path.try_exists()? {
+            create(data_dir, 0)?;
+        }
         let mark = Arc::new(Self {
-            data_dir: data_dir.to_owned(),
+            file: File::options().write(true).open(&path)?,
+            path,
             synced: AtomicU64::new(0),
             written: Mutex::new(0),
             failure: OnceLock::new(),
         });
         tokio::spawn(write_regularly(Arc::downgrade(&mark)));
-        mark
+        Ok(mark)
     }
 
     /// Call it after the log is synced up to `position`.
@@ -106,17 +113,9 @@ impl SyncMark {
         if position == *written {
             return Ok(());
         }
-        let path = self.data_dir.join(FILE);
-        let wrote = match OpenOptions::new().write(true).open(&path) {
-            Ok(file) => file
-                .write_all_at(&encode(position), 0)
-                .and_then(|()| file.sync_data()),
-            Err(error) if error.kind() == io::ErrorKind::NotFound => {
-                create(&self.data_dir, position)
-            }
-            Err(error) => Err(error),
-        };
-        wrote.map_err(|error| files::naming(&path, &error))?;
+        let wrote = self.file.write_all_at(&encode(position), 0);
+        let synced = wrote.and_then(|()| self.file.sync_data());
+        synced.map_err(|error| files::naming(&self.path, &error))?;
         *written = position;
         Ok(())
     }
