@@ -8,8 +8,8 @@ use std::{
     sync::{Mutex, PoisonError},
 };
 
+use inventory_api::{IDENTITY_FILE, Identity};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 use crate::{
     secrets::{read_json, write_private},
@@ -40,21 +40,20 @@ fn identities(dir: &TopologyDir) -> Vec<PathBuf> {
     let is_node = |name: &str| name.starts_with("inventory-") && !name.contains('.');
     let mut files: Vec<PathBuf> = folders
         .filter(|folder| folder.file_name().to_str().is_some_and(is_node))
-        .map(|folder| folder.path().join("identity.json"))
+        .map(|folder| folder.path().join(IDENTITY_FILE))
         .filter(|file| file.exists())
         .collect();
     files.sort_by_key(|file| file.metadata().and_then(|found| found.modified()).ok());
     files
 }
 
-/// The name of the topology, until `inventoryctl` has made the nodes of another cluster.
+/// The name of the topology, until `inventoryctl` has made the nodes of another cluster. A damaged
+/// node has no say, because its id would lock the others out.
 pub(crate) fn cluster_id(dir: &TopologyDir) -> String {
-    let stored = || {
-        let identity: Value =
-            serde_json::from_slice(&fs::read(identities(dir).pop()?).ok()?).ok()?;
-        identity["cluster_id"].as_str().map(str::to_owned)
-    };
-    stored().unwrap_or_else(|| dir.name.clone())
+    let read = |file| serde_json::from_slice::<Identity>(&fs::read(file).ok()?).ok();
+    let mut stored = identities(dir).into_iter().filter_map(read);
+    let newest = stored.rfind(|identity| !identity.is_damaged());
+    newest.map_or_else(|| dir.name.clone(), |identity| identity.cluster_id)
 }
 
 impl NodeIds {

@@ -6,6 +6,7 @@ mod client;
 mod command;
 mod command_tag;
 mod correction;
+mod identity;
 mod ledger;
 mod placement;
 mod position;
@@ -27,6 +28,7 @@ pub use checkout::{
 pub use client::{AdminClient, AdminError, ClientError, DEFAULT_DEADLINE, InventoryClient};
 pub use command::*;
 pub use correction::{CorrectRequest, Correction};
+pub use identity::{IDENTITY_FILE, Identity};
 pub use ledger::{
     Balance, LedgerPage, LevelChange, MAX_MOVEMENTS, Movement, MovementKind, MovementsRequest,
     SkuMovement,

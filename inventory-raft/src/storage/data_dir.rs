@@ -8,7 +8,8 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use serde::{Deserialize, Serialize};
+use inventory_api::{IDENTITY_FILE, Identity};
+use serde::Deserialize;
 use uuid::Uuid;
 
 use super::{
@@ -19,33 +20,12 @@ use super::{
     log_store, snapshot_dir, sync_mark,
 };
 
-const IDENTITY_FILE: &str = "identity.json";
-
 /// Version of the disk format. Raise it with every change that an older release cannot read.
 const FORMAT_VERSION: u32 = 4;
 
 /// The oldest format that this release reads. Format 3 has other keys in snapshots, but readers use
 /// only their first byte.
 const OLDEST_FORMAT: u32 = 3;
-
-#[derive(Debug, PartialEq, Eq, Serialize, Deserialize)]
-struct Identity {
-    cluster_id: String,
-    node_id: u64,
-    format_version: u32,
-    /// A random id. A node that lost its directory gets another one, so the other nodes notice the
-    /// loss.
-    directory: Uuid,
-    /// Earlier releases write none. A directory that has it also has a sync mark.
-    checksum: Option<u32>,
-}
-
-impl Identity {
-    fn expected_checksum(&self) -> u32 {
-        let fields = format!("{} {} {}", self.cluster_id, self.node_id, self.directory);
-        crc32fast::hash(fields.as_bytes())
-    }
-}
 
 /// The part that all formats have in common.
 #[derive(Deserialize)]
@@ -206,10 +186,7 @@ fn parse(bytes: &[u8], path: &Path) -> Result<Identity, DataDirError> {
     match found {
         OLDEST_FORMAT..=FORMAT_VERSION => {
             let identity: Identity = serde_json::from_slice(bytes).map_err(malformed)?;
-            if identity
-                .checksum
-                .is_some_and(|checksum| checksum != identity.expected_checksum())
-            {
+            if identity.is_damaged() {
                 return Err(DataDirError::Unreadable(damaged(
                     path,
                     "its checksum is wrong",

@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::Context;
+use inventory_api::IDENTITY_FILE;
 
 use super::{
     folders::{exists, has_database, names_in, text_of},
@@ -93,7 +94,7 @@ fn has_ledger(node: &Path) -> anyhow::Result<bool> {
         let names = names_in(&node.join(folder))?;
         anyhow::Ok(names.iter().any(|name| name.ends_with(extension)))
     };
-    Ok(exists(&node.join("identity.json"))?
+    Ok(exists(&node.join(IDENTITY_FILE))?
         && (!exists(&node.join(MARK))? || has("log", ".wal")? || has("snapshots", ".snapshot")?))
 }
 

@@ -80,6 +80,9 @@ async fn a_shop_starts_without_a_damaged_node_and_replaces_it() {
     };
     let stopped = spawn_blocking(first_start).await.unwrap();
     let data = stopped.process("inventory-us").unwrap().data_dir.as_ref();
+    let identity = data.unwrap().join("identity.json");
+    let text = fs::read_to_string(&identity).unwrap();
+    fs::write(identity, text.replace("test-", "tesu-")).unwrap();
     for file in fs::read_dir(data.unwrap().join("log")).unwrap() {
         fs::write(file.unwrap().path(), "").unwrap();
     }
