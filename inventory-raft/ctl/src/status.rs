@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use inventory_api::{
-    Alarm, Alarms, ComputeHashesResponse, Member, MemberRole, NodeState, NodeStatus, StateHash,
-    node_problem, paths::admin as paths,
+    AdminError, Alarm, Alarms, ComputeHashesResponse, Member, MemberRole, NodeState, NodeStatus,
+    StateHash, node_problem, paths::admin as paths,
 };
-use serde::Serialize;
+use serde::{Serialize, de::DeserializeOwned};
 
 use crate::{
     cluster::Cluster,
@@ -21,11 +21,21 @@ struct Seen {
     status: Option<NodeStatus>,
 }
 
+/// Asks for the view first, which has a short timeout, so that a frozen node delays no report for long.
+async fn ask<T: DeserializeOwned>(
+    cluster: &Cluster,
+    member: &Member,
+    path: &str,
+) -> Result<T, AdminError> {
+    cluster.admin.view_of(&member.address).await?;
+    cluster.admin.get(&member.address, path).await
+}
+
 pub(crate) async fn status(cluster: &Cluster, output: Output) -> anyhow::Result<u8> {
     let view = cluster.admin.settled_view().await?;
     let mut seen = Vec::new();
     for member in view.members.clone() {
-        let status = cluster.admin.get(&member.address, paths::STATUS).await.ok();
+        let status = ask(cluster, &member, paths::STATUS).await.ok();
         seen.push(Seen { member, status });
     }
     let header = [
@@ -99,11 +109,7 @@ pub(crate) async fn alarms(cluster: &Cluster, output: Output) -> anyhow::Result<
     let mut found: Vec<Alarm> = Vec::new();
     let mut away = 0;
     for member in cluster.admin.view().await?.members {
-        match cluster
-            .admin
-            .get::<Alarms>(&member.address, paths::ALARMS)
-            .await
-        {
+        match ask::<Alarms>(cluster, &member, paths::ALARMS).await {
             Ok(of) => found.extend(of.items),
             Err(error) => {
                 eprintln!("node {}: {error:#}", member.id);
@@ -142,7 +148,7 @@ pub(crate) async fn hash(cluster: &Cluster, output: Output) -> anyhow::Result<u8
     let mut hashes = Vec::new();
     let mut away = 0;
     for member in cluster.admin.view().await?.members {
-        match cluster.admin.get::<StateHash>(&member.address, &path).await {
+        match ask::<StateHash>(cluster, &member, &path).await {
             Ok(hash) => hashes.push(hash),
             Err(error) => {
                 eprintln!("node {}: {error:#}", member.id);

@@ -4,7 +4,7 @@
 use std::{collections::BTreeMap, fmt, sync::PoisonError, time::Duration};
 
 use inventory_api::AlarmKind;
-use openraft::{ServerState, async_runtime::WatchReceiver};
+use openraft::async_runtime::WatchReceiver;
 use tokio::time::Instant;
 
 use super::{
@@ -150,12 +150,17 @@ impl RaftNode {
         troubles
     }
 
-    /// Empty unless this node leads.
+    /// Empty unless a quorum follows this node. Otherwise it may be the one at fault, and the others may
+    /// have a new leader.
     fn without_progress(&self) -> BTreeMap<u64, Trouble> {
+        let followed = self.contacts.quorum.latest();
+        if followed.is_none_or(|latest| latest.elapsed() > MAX_DELAY / 2) {
+            return BTreeMap::new();
+        }
         let own = self.raft.watch_log_progress().get();
         let own = own.and_then(|synced| synced.last_log_id);
         let seen = self.raft.metrics().borrow_watched().clone();
-        let (ServerState::Leader, Some(replicated)) = (seen.state, &seen.replication) else {
+        let Some(replicated) = &seen.replication else {
             return BTreeMap::new();
         };
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);

@@ -89,7 +89,7 @@ pub(crate) enum StartError {
     Storage(#[from] io::Error),
     #[error("invalid --heartbeat-ms or --election-ms: {0}")]
     Config(String),
-    #[error("cannot start Raft: {0}")]
+    #[error("cannot start Raft: {0}. If the node lacks data, see docs/runbooks/damaged-node.md")]
     Raft(String),
 }
 

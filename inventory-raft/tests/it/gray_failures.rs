@@ -184,6 +184,13 @@ async fn a_leader_whose_syncs_hang_hands_over_although_nobody_buys() {
     )
     .await;
     sells_a_cup(&cluster).await;
+    // It cannot store its vote, so it never learns of the new leader.
+    until("the old leader to miss its quorum", async || {
+        cluster.view(0).await.unwrap().leader.is_none()
+    })
+    .await;
+    let own: Alarms = cluster.ask(0, paths::admin::ALARMS).await.unwrap();
+    assert_eq!(Vec::from_iter(own.items.iter().map(|of| of.node_id)), [1]);
     disk.set_sync_hangs(false).unwrap();
     alarms_end(&cluster).await;
     cluster.level().await;
