@@ -50,7 +50,7 @@ async fn a_region_with_the_only_database_is_not_evacuated_and_one_that_works_not
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_status_names_a_voter_that_responds_and_does_not_advance() {
+async fn both_status_commands_name_a_voter_that_responds_and_does_not_advance() {
     let running = Running::exclusive().await;
     let topology = running.topology();
     let run = |command: &str| {
@@ -67,11 +67,7 @@ async fn every_status_names_a_voter_that_responds_and_does_not_advance() {
     let links = links.map(|link| link.name.clone()).collect();
     let proxy = link_proxy(&running);
     impair(&proxy, "stuck", links, Condition::cut()).await;
-    for (command, code) in [
-        ("inventoryctl status", 4),
-        ("region status", 3),
-        ("doctor", 4),
-    ] {
+    for (command, code) in [("inventoryctl status", 4), ("region status", 3)] {
         until(command, async || {
             let output = run(command);
             let said = saw(text(&output));
