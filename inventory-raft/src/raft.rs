@@ -23,6 +23,7 @@ mod peer_auth;
 mod peer_reports;
 mod pings;
 mod preferred_leader;
+mod progress;
 mod quorum_contact;
 mod region_reports;
 mod snapshot_transfer;

@@ -67,6 +67,13 @@ pub(crate) fn pending(topology: &Topology) -> Vec<String> {
     names.into_iter().flatten().collect()
 }
 
+/// Why an edge has left DNS, if its certificate is the reason.
+pub(crate) fn certificate_problem(edge: &Process) -> Option<String> {
+    let refusal = readiness::get(&edge.http, "/health/region").err()?;
+    let health: serde_json::Value = serde_json::from_str(&refusal).ok()?;
+    health["reason"].as_str().map(str::to_owned)
+}
+
 pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Result<()> {
     if output == Output::Json {
         say(format_args!("{}", status_json(topology)?));
@@ -89,7 +96,7 @@ pub(crate) fn print_status(topology: &Topology, output: Output) -> anyhow::Resul
         } else if process.pid.is_some() && pending.contains(&process.name) {
             "not ready".to_owned()
         } else if process.kind == ProcessKind::Edge && process.pid.is_some() {
-            crate::doctor::https::certificate_problem(process).unwrap_or_default()
+            certificate_problem(process).unwrap_or_default()
         } else {
             roles.remove(process.name.as_str()).unwrap_or_default()
         };

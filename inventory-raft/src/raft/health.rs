@@ -1,22 +1,18 @@
 //! Finds the voters that the cluster cannot rely on, although their processes may run and respond.
 //! Every node judges by the reports of its peers, and the leader also by their progress.
 
-use std::{collections::BTreeMap, fmt, sync::PoisonError, time::Duration};
+use std::{collections::BTreeMap, fmt, sync::PoisonError};
 
 use inventory_api::AlarmKind;
 use openraft::async_runtime::WatchReceiver;
-use tokio::time::Instant;
 
 use super::{
     condition::Condition,
     node::RaftNode,
     peer_reports::{MAX_SKEW_MS, Observed},
+    progress::{MAX_DELAY, Progress},
 };
 use crate::storage::LogId;
-
-/// Longest time in which a healthy voter answers the leader, and syncs a committed entry. It covers
-/// the restart of a node.
-const MAX_DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Trouble {
@@ -99,33 +95,6 @@ fn reported(voter: u64, voters: &[u64], observed: &BTreeMap<u64, Observed>) -> O
         least.map(|ahead_ms| Trouble::WrongClock { ahead_ms })
     } else {
         None
-    }
-}
-
-/// What the voters owe this node in one term of its leadership.
-pub(super) struct Progress {
-    term: u64,
-    began: Instant,
-    /// A committed index that the voter lacks, and since when it is committed.
-    owed: BTreeMap<u64, (u64, Instant)>,
-}
-
-impl Progress {
-    fn new(term: u64) -> Self {
-        Self {
-            term,
-            began: Instant::now(),
-            owed: BTreeMap::new(),
-        }
-    }
-
-    /// Measures time and not entries, because a quiet shop has few of them.
-    fn is_behind(&mut self, voter: u64, synced: u64, committed: u64) -> bool {
-        let owed = self.owed.remove(&voter);
-        let owed = owed.filter(|(index, _)| synced < *index);
-        let owed = owed.or_else(|| (synced < committed).then(|| (committed, Instant::now())));
-        self.owed.extend(owed.map(|owed| (voter, owed)));
-        owed.is_some_and(|(_, since)| since.elapsed() > MAX_DELAY)
     }
 }
 
@@ -231,17 +200,5 @@ mod tests {
         }
         assert!(wrong.ends_leadership());
         assert!(!Trouble::WrongClock { ahead_ms: 1_100 }.ends_leadership());
-    }
-
-    #[tokio::test(start_paused = true)]
-    async fn one_old_entry_makes_a_voter_behind_and_many_new_ones_do_not() {
-        let mut progress = Progress::new(1);
-        for second in 0..10 {
-            let busy = progress.is_behind(2, second * 5_000, (second + 1) * 5_000);
-            assert!(!busy);
-            assert_eq!(progress.is_behind(3, 7, 8), second > MAX_DELAY.as_secs());
-            tokio::time::advance(Duration::from_secs(1)).await;
-        }
-        assert!(!progress.is_behind(3, 8, 8));
     }
 }

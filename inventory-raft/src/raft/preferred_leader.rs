@@ -253,7 +253,7 @@ impl RaftNode {
         let seen = self.raft.metrics().borrow_watched().clone();
         let membership = seen.membership_config.membership();
         let leads = seen.state == ServerState::Leader && membership.get_joint_config().len() == 1;
-        let (true, Some(replicated)) = (leads, &seen.replication) else {
+        let Some(replicated) = seen.replication.as_ref().filter(|_| leads) else {
             return Vec::new();
         };
         let contact = &self.contacts.quorum;

@@ -8,8 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, anyhow, ensure};
-use deploy_api::{Process, installation::launcher};
-use local_servers::readiness;
+use deploy_api::installation::launcher;
 use rustls::{ClientConfig, ClientConnection, RootCertStore, Stream};
 
 use super::Finding;
@@ -45,13 +44,6 @@ fn trusting_the_system() -> anyhow::Result<Arc<ClientConfig>> {
     Ok(Arc::new(
         builder.with_root_certificates(roots).with_no_client_auth(),
     ))
-}
-
-/// Why an edge has left DNS, if its certificate is the reason.
-pub(crate) fn certificate_problem(edge: &Process) -> Option<String> {
-    let refusal = readiness::get(&edge.http, "/health/region").err()?;
-    let health: serde_json::Value = serde_json::from_str(&refusal).ok()?;
-    health["reason"].as_str().map(str::to_owned)
 }
 
 /// `logs` is the command that prints the edge's log.

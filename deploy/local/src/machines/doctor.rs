@@ -18,9 +18,10 @@ use super::{
 };
 use crate::{
     doctor::{self, Finding, Report, https, monitor},
+    parallel::ask_all,
     region::Shop,
     settings::Settings,
-    show::{print_rows, say},
+    show::{certificate_problem, print_rows, say},
 };
 
 const EDGE_LOG: &str = "journalctl -u storefront@storefront-edge";
@@ -67,7 +68,7 @@ fn check_regularly(report: &mut Report, machine: &Machine, settings: &Settings) 
     // The domains lead to no edge that has left DNS.
     let processes = machine.topology().processes;
     let edges = Vec::from_iter(processes.iter().filter(|at| at.kind == ProcessKind::Edge));
-    let problems = crate::parallel::ask_all(&edges, |edge| https::certificate_problem(edge));
+    let problems = ask_all(&edges, |edge| certificate_problem(edge));
     for (edge, problem) in edges.iter().zip(problems) {
         if let Some(problem) = problem {
             let region = &edge.region;

@@ -12,7 +12,6 @@ use serde_json::json;
 
 use super::{etcd::Etcd, machine::Machine, postgres, shared::Region};
 use crate::{
-    doctor::https,
     postgres_roles,
     region::Shop,
     show::{self, Output, print_rows, say},
@@ -106,7 +105,7 @@ pub(crate) fn print_status(machine: &Machine, output: Output) -> anyhow::Result<
         let note = match (reason, process.kind) {
             (Some(reason), _) => Some(reason.clone()),
             (None, ProcessKind::Postgres) => postgres_roles::role(process),
-            (None, ProcessKind::Edge) => https::certificate_problem(process),
+            (None, ProcessKind::Edge) => show::certificate_problem(process),
             (None, _) => (leader.as_ref() == Some(&process.http)).then(|| "leader".to_owned()),
         };
         list.push(json!({
