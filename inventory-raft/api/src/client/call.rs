@@ -139,6 +139,12 @@ impl InventoryClient {
         let began = Instant::now();
         let mut pause = FIRST_PAUSE;
         let mut perhaps = false;
+        // An attempt that the deadline cuts short would turn a certain refusal of a command into an
+        // unknown outcome. So none starts in the last moments.
+        let mut last_start = match body {
+            Some(_) => self.deadline - (self.deadline / 10).min(SLOW),
+            None => self.deadline,
+        };
         let shows_position = body.is_some() || path == paths::admin::PLACEMENT;
         let witness = self.witness.as_deref().filter(|_| shows_position);
         loop {
@@ -158,6 +164,7 @@ impl InventoryClient {
                     .await
                 }
                 None => {
+                    let left = last_start.saturating_sub(began.elapsed());
                     if timeout(left, self.find_another_leader(context, &leader))
                         .await
                         .is_ok()
@@ -179,9 +186,12 @@ impl InventoryClient {
                 Attempt::Answered(status, bytes) => return Ok((status, bytes)),
                 Attempt::NotExecuted => {}
                 Attempt::Untrusted(reason) => untrusted = Some(reason),
-                Attempt::Unknown => perhaps |= body.is_some(),
+                Attempt::Unknown => {
+                    perhaps |= body.is_some();
+                    last_start = self.deadline;
+                }
             }
-            if began.elapsed() + pause >= self.deadline {
+            if began.elapsed() + pause >= last_start {
                 let waited = began.elapsed();
                 return Err(match untrusted {
                     _ if perhaps => ClientError::OutcomeUnknown { waited },
@@ -404,5 +414,67 @@ fn refused(refusal: Refusal) -> Outcome {
         lines,
         expires_at: None,
         replayed: false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use futures_util::future::join_all;
+    use serde_json::json;
+    use storefront_types::{ProblemType, ReservationId};
+    use tokio::{
+        io::{AsyncReadExt, AsyncWriteExt},
+        net::{TcpListener, TcpStream},
+    };
+    use uuid::Uuid;
+
+    use super::*;
+    use crate::DEFAULT_DEADLINE;
+
+    /// Answers like a leader on another continent that holds all sales.
+    async fn refuse(mut connection: TcpStream) -> std::io::Result<()> {
+        let mut request = [0; 4_096];
+        let length = connection.read(&mut request).await?;
+        let (status, body) = if request[..length].starts_with(b"GET") {
+            let leader = json!({"id": 1, "address": connection.local_addr()?});
+            let view = json!({
+                "cluster_id": "shop", "node_id": 1, "state": "leader", "term": 1, "leader": leader,
+                "members": [], "last_log_index": 1, "applied_index": 1,
+            });
+            (200, view)
+        } else {
+            tokio::time::sleep(Duration::from_millis(50)).await;
+            (503, json!(Problem::new(ProblemType::NoLeader)))
+        };
+        let response = format!("HTTP/1.1 {status} \r\nconnection: close\r\n\r\n{body}");
+        connection.write_all(response.as_bytes()).await?;
+        connection.shutdown().await?;
+        connection.read_to_end(&mut Vec::new()).await.map(drop)
+    }
+
+    #[tokio::test]
+    async fn a_command_that_is_refused_until_its_deadline_was_certainly_not_executed() {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let address = listener.local_addr().unwrap().to_string();
+        tokio::spawn(async move {
+            while let Ok((connection, _)) = listener.accept().await {
+                tokio::spawn(refuse(connection));
+            }
+        });
+        // The deadlines fall into each phase of a retry.
+        let calls = (0..16).map(async |phase| {
+            let deadline = DEFAULT_DEADLINE + phase * Duration::from_millis(15);
+            let client = InventoryClient::new(vec![address.clone()]).with_deadline(deadline);
+            let id = ReservationId::new(Uuid::nil());
+            let result = client
+                .confirm(&CallContext::background(Uuid::nil()), id)
+                .await;
+            assert_eq!(client.members.leader().term, 1);
+            result
+        });
+        for result in join_all(calls).await {
+            let is_certain = matches!(result, Err(ClientError::NotExecuted { .. }));
+            assert!(is_certain, "{result:?}");
+        }
     }
 }
