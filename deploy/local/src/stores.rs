@@ -194,10 +194,10 @@ fn created(server: &Path) -> String {
     format!("{}{}", server.display(), time.unwrap_or_default())
 }
 
-/// The error for a node whose data is missing, while the other nodes have theirs.
+/// The error for a node whose data is missing, unreadable or of another shop, while the other nodes have theirs.
 pub(crate) fn lost_node(dir: &TopologyDir, name: &str) -> anyhow::Error {
     anyhow!(
-        "{name} has no data in {}. Put it back and run `{1} start {name}{2}`, or run `{1} replace {name}{2}`",
+        "{name} has no readable data of this shop in {}. Put it back and run `{1} start {name}{2}`, or run `{1} replace {name}{2}`",
         dir.data_of(name).display(),
         launcher(),
         dir.name_flag()

@@ -60,20 +60,32 @@ pub(crate) fn node_of(region: &str) -> String {
 }
 
 impl Found {
-    /// The nodes that were voters, and have no data now.
+    fn is_foreign(&self, store: &Store) -> bool {
+        store.shop.is_some() && store.shop != self.shop
+    }
+
+    /// The nodes that were voters, and have no data of this shop now.
     pub(crate) fn lost_nodes(&self) -> Vec<String> {
+        let own = self.nodes.iter().filter(|node| !self.is_foreign(node));
         let names = self.voters.iter().map(|region| node_of(region));
         names
-            .filter(|name| self.is_created && self.nodes.iter().all(|node| node.name != *name))
+            .filter(|name| self.is_created && own.clone().all(|node| node.name != *name))
             .collect()
     }
 
+    /// The shop can sell without its lost nodes.
+    pub(super) fn has_quorum(&self) -> bool {
+        self.is_created && 2 * self.lost_nodes().len() < self.voters.len()
+    }
+
     pub(crate) fn fault(&self) -> Option<Fault> {
-        let mut stores = self.servers.iter().chain(&self.nodes);
-        if self.shop.is_none() && (self.is_created || stores.clone().next().is_some()) {
+        let has_stores = !self.servers.is_empty() || !self.nodes.is_empty();
+        if self.shop.is_none() && (self.is_created || has_stores) {
             return Some(Fault::NoSecrets);
         }
-        if let Some(other) = stores.find(|store| store.shop.is_some() && store.shop != self.shop) {
+        let needed_nodes = self.nodes.iter().filter(|_| !self.has_quorum());
+        let mut stores = self.servers.iter().chain(needed_nodes);
+        if let Some(other) = stores.find(|store| self.is_foreign(store)) {
             return Some(Fault::OtherShop(other.folder.clone()));
         }
         for (nth, one) in self.servers.iter().enumerate() {
@@ -90,7 +102,7 @@ impl Found {
         }
         if !self.is_created {
             None
-        } else if 2 * self.lost_nodes().len() >= self.voters.len() {
+        } else if !self.has_quorum() {
             Some(Fault::NoInventory)
         } else if self.has_lost_images {
             Some(Fault::NoImages)
@@ -241,8 +253,12 @@ mod tests {
         let other = Some("other".to_owned());
         let fault = fault_after("ha", |at| at.servers[1].shop = other.clone());
         assert_eq!(fault, Some(Fault::OtherShop("postgres-us".into())));
-        let fault = fault_after("ha", |at| at.nodes[2].shop = other);
-        assert_eq!(fault, Some(Fault::OtherShop("inventory-ap".into())));
+        let mut found = shop("ha");
+        found.nodes[2].shop = other.clone();
+        assert_eq!(found.fault(), None);
+        assert_eq!(found.lost_nodes(), ["inventory-ap"]);
+        found.nodes[1].shop = other;
+        assert_eq!(found.fault(), Some(Fault::OtherShop("inventory-us".into())));
         assert_eq!(fault_after("ha", |at| at.servers[0].shop = None), None);
         for (topology, second) in [
             ("ha", "postgres"),

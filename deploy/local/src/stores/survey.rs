@@ -35,6 +35,7 @@ pub(crate) fn survey(dir: &TopologyDir) -> anyhow::Result<Found> {
     let ids = NodeIds::read(&data)?;
     let mut nodes = Vec::new();
     let mut regions = Vec::new();
+    let mut unreadable_node = None;
     for name in &names {
         let folder = data.join(name);
         // An operator may keep a copy under a similar name.
@@ -42,16 +43,15 @@ pub(crate) fn survey(dir: &TopologyDir) -> anyhow::Result<Found> {
             true => !region.contains('.'),
             false => ids.of(region).is_some(),
         };
-        if let Some(region) = name.strip_prefix(&node_of("")).filter(is_known)
-            && has_ledger(&folder)?
-        {
-            regions.push(region.to_owned());
-            nodes.push(Store {
-                name: name.clone(),
-                shop: text_of(&folder.join(MARK))?,
-                folder,
-            });
+        let Some(region) = name.strip_prefix(&node_of("")).filter(is_known) else {
+            continue;
+        };
+        match node_in(name, folder) {
+            Ok(None) => continue,
+            Ok(Some(node)) => nodes.push(node),
+            Err(error) => unreadable_node = Some(error),
         }
+        regions.push(region.to_owned());
     }
     let mut folders: Vec<_> = names.iter().map(|at| (at.clone(), data.join(at))).collect();
     if let Some(old) = old_folder(dir)? {
@@ -77,14 +77,29 @@ pub(crate) fn survey(dir: &TopologyDir) -> anyhow::Result<Found> {
     if !ids.founders.is_empty() && (is_created || !nodes.is_empty()) {
         regions = ids.regions().cloned().collect();
     }
-    Ok(Found {
+    let found = Found {
         shop: Secrets::load(&data)?.map(|secrets| secrets.topology_id),
         has_lost_images: has(MARK) && !exists(&data.join(IMAGES))?,
         is_created,
         servers,
         nodes,
         voters: regions,
-    })
+    };
+    match unreadable_node {
+        Some(error) if !found.has_quorum() => Err(error),
+        Some(_) | None => Ok(found),
+    }
+}
+
+fn node_in(name: &str, folder: PathBuf) -> anyhow::Result<Option<Store>> {
+    if !has_ledger(&folder)? {
+        return Ok(None);
+    }
+    Ok(Some(Store {
+        name: name.to_owned(),
+        shop: text_of(&folder.join(MARK))?,
+        folder,
+    }))
 }
 
 /// A node that has lost its log and its snapshots would start with an empty ledger. One without a mark

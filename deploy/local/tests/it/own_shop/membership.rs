@@ -71,15 +71,22 @@ async fn a_shop_gets_a_new_region_replaces_a_lost_node_and_forgets_a_region() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_shop_starts_without_a_damaged_node_and_replaces_it() {
     let name = format!("test-{}", new_tag());
-    let dir = TopologyDir::of(&name).unwrap().with_any_ports();
     let regions = ["eu", "us", "ap"];
-    let first_start = move || {
-        let shop = Supervisor::start(dir, &spec(&regions), Programs::built(false)).unwrap();
-        shop.stop();
-        shop.topology()
+    let start_and_stop = || {
+        let dir = TopologyDir::of(&name).unwrap().with_any_ports();
+        spawn_blocking(move || {
+            let shop = Supervisor::start(dir, &spec(&regions), Programs::built(false)).unwrap();
+            shop.stop();
+            shop.topology()
+        })
     };
-    let stopped = spawn_blocking(first_start).await.unwrap();
+    let stopped = start_and_stop().await.unwrap();
     let data = stopped.process("inventory-us").unwrap().data_dir.as_ref();
+    let mark = data.unwrap().join("shop-id");
+    fs::write(&mark, [0xff]).unwrap();
+    start_and_stop().await.unwrap();
+    fs::remove_file(mark).unwrap();
+
     let identity = data.unwrap().join("identity.json");
     let text = fs::read_to_string(&identity).unwrap();
     fs::write(identity, text.replace("test-", "tesu-")).unwrap();
