@@ -70,7 +70,7 @@ impl Memo {
             },
             sold_out,
         };
-        postcard::to_allocvec(&memo).ok()
+        postcard::to_vec(&memo).ok()
     }
 
     /// `None` for the memo of other rows.

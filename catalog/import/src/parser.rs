@@ -52,8 +52,8 @@ impl Spool {
             cells: row.cells.iter().collect(),
             damage,
         };
-        let bytes = Vec::with_capacity(2 * row.cells.as_slice().len());
-        let bytes = postcard::to_extend(&spooled, bytes).map_err(io::Error::other)?;
+        let mut bytes = Vec::with_capacity(2 * row.cells.as_slice().len());
+        postcard::to_extend(&spooled, &mut bytes).map_err(io::Error::other)?;
         let length = bytes.len() as u64;
         out.write_all([row.number, length].map(u64::to_le_bytes).as_flattened())?;
         out.write_all(&bytes)?;

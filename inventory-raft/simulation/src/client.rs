@@ -59,7 +59,7 @@ impl Caller {
             .leader
             .take()
             .unwrap_or_else(|| self.rng.between(1, hosts));
-        let question = postcard::to_stdvec(&(self.number, ask)).map_err(io::Error::other)?;
+        let question = postcard::to_vec(&(self.number, ask)).map_err(io::Error::other)?;
         // A node that is down does not reply.
         let _ = self
             .socket

@@ -93,7 +93,7 @@ async fn serve_clients(world: World, node: Node) -> io::Result<()> {
         let bug = world.plan.bug;
         tokio::spawn(async move {
             let reply = answer(&node, request, bug).await;
-            if let Ok(bytes) = postcard::to_stdvec(&(number, reply)) {
+            if let Ok(bytes) = postcard::to_vec(&(number, reply)) {
                 // The network may lose the reply.
                 let _ = socket.send_to(&bytes, from).await;
             }

@@ -6,7 +6,6 @@ use std::borrow::Cow;
 use bytes::Bytes;
 use inventory_api::{ChangeKind, MAX_IN_ADVANCE, OutcomeCode, ReservationState};
 use serde::Serialize;
-use smallvec::smallvec;
 use storefront_types::{LocationId, MAX_QUANTITY, Quantity, ReservationId, Sku};
 use uuid::Uuid;
 
@@ -39,7 +38,7 @@ pub(super) fn fingerprint(kind: &str, content: &impl Serialize) -> [u8; 16] {
     // Most commands fit into the buffer, which needs no allocation.
     let hash = match postcard::to_slice(content, &mut buffer) {
         Ok(bytes) => blake3::hash(bytes),
-        Err(_) => blake3::hash(&postcard::to_stdvec(content).unwrap_or_default()),
+        Err(_) => blake3::hash(&postcard::to_vec(content).unwrap_or_default()),
     };
     short.copy_from_slice(&hash.as_bytes()[..16]);
     short
@@ -505,7 +504,7 @@ impl Inventory {
             fingerprint: print,
             state,
             lines: taken,
-            changes: smallvec![(change, self.clock, versions)],
+            changes: [(change, self.clock, versions)].into(),
             expires_at: self.clock.plus_ms(ttl_ms.unwrap_or_default()),
             memo: memo.cloned().map(Box::new),
         };

@@ -1,5 +1,8 @@
 //! The encoding of values: a version byte, then postcard.
 
+use std::convert::Infallible;
+
+use postcard::{DeserializerError, UnexpectedEnd};
 use serde::{Serialize, de::DeserializeOwned};
 
 /// Readers refuse newer versions.
@@ -11,13 +14,13 @@ pub enum CodecError {
     NewerVersion(u8),
     #[error("the value is empty")]
     Empty,
-    #[error("the value is damaged: {0}")]
-    Damaged(#[from] postcard::Error),
+    #[error("the value is damaged: {0:?}")]
+    Damaged(#[from] DeserializerError<UnexpectedEnd, Infallible>),
 }
 
 pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
     // Plain data always serializes to a `Vec`.
-    postcard::to_stdvec(&(VALUE_VERSION, value)).unwrap_or_else(|_| vec![VALUE_VERSION])
+    postcard::to_vec(&(VALUE_VERSION, value)).unwrap_or_else(|_| vec![VALUE_VERSION])
 }
 
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {

@@ -4,8 +4,8 @@ use smallvec::SmallVec;
 
 /// For lists with usually one item: most reservations have one line, and one location that gives
 /// its units.
-pub type Few<T> = SmallVec<[T; 1]>;
+pub type Few<T> = SmallVec<T, 1>;
 
 /// The version of each line's SKU. Two versions fit inline, in the space of a heap pointer and a
 /// length.
-pub type Versions = SmallVec<[u64; 2]>;
+pub type Versions = SmallVec<u64, 2>;

@@ -2,7 +2,6 @@
 
 use inventory_api::OutcomeCode;
 use serde::{Deserialize, Serialize};
-use smallvec::smallvec;
 use storefront_types::{LocationId, Quantity, Sku};
 
 use super::{
@@ -141,12 +140,13 @@ impl StoredOutcome {
                 let shortage = made.what.shortage().map(Box::new);
                 Outcome::with_lines(
                     OutcomeCode::Ok,
-                    smallvec![OutcomeLine {
+                    [OutcomeLine {
                         sku,
                         version,
                         allocations: Few::new(),
-                        shortage
-                    }],
+                        shortage,
+                    }]
+                    .into(),
                 )
             }
         }

@@ -22,7 +22,11 @@ pub(crate) struct StoredReservation {
 impl From<Reservation> for StoredReservation {
     fn from(reservation: Reservation) -> Self {
         let is_final = reservation.is_settled() && reservation.memo.is_none();
-        match is_final.then(|| postcard::to_extend(&reservation, Vec::with_capacity(256))) {
+        let pack = || {
+            let mut bytes = Vec::with_capacity(256);
+            postcard::to_extend(&reservation, &mut bytes).map(|()| bytes)
+        };
+        match is_final.then(pack) {
             Some(Ok(bytes)) => Self {
                 // A copy has exactly the size that it needs.
                 packed: bytes.as_slice().into(),
@@ -109,7 +113,6 @@ impl<'de> Deserialize<'de> for StoredReservation {
 mod tests {
     use bytes::Bytes;
     use inventory_api::{Allocation, ChangeKind};
-    use smallvec::smallvec;
 
     use super::*;
     use crate::ledger::{LogTime, ReservedLine, codec};
@@ -118,18 +121,19 @@ mod tests {
     fn an_order_without_its_memo_is_packed_and_keeps_its_format() {
         let line = |sku: &str| ReservedLine {
             sku: sku.parse().unwrap(),
-            allocations: smallvec![Allocation {
+            allocations: [Allocation {
                 location: "eu-1".parse().unwrap(),
                 quantity: 2,
-            }],
+            }]
+            .into(),
         };
         let now = LogTime(1_800_000_000_000);
         let changes = [ChangeKind::Purchased, ChangeKind::Acknowledged];
-        let changes = changes.map(|kind| (kind, now, smallvec![900, 1_000]));
+        let changes = changes.map(|kind| (kind, now, [900, 1_000].into()));
         let mut order = Reservation {
             fingerprint: [200; 16],
             state: ReservationState::Acknowledged,
-            lines: smallvec![line("LAMP-BLUE-1"), line("CHAIR-OAK-2")],
+            lines: [line("LAMP-BLUE-1"), line("CHAIR-OAK-2")].into(),
             changes: changes.into_iter().collect(),
             expires_at: now,
             memo: Some(Box::new(Bytes::from_static(b"address"))),

@@ -7,6 +7,7 @@
 
 use std::{
     collections::VecDeque,
+    convert::Infallible,
     io,
     sync::{
         Arc, Mutex, MutexGuard, PoisonError,
@@ -25,6 +26,7 @@ use openraft::{
     error::{RPCError, Unreachable},
     raft::{AppendEntriesRequest, AppendError, AppendResult, ConflictHint},
 };
+use postcard::{DeserializerError, UnexpectedEnd};
 use serde::Serialize;
 use tokio::{
     sync::Semaphore,
@@ -70,16 +72,18 @@ fn codec() -> LengthDelimitedCodec {
 fn message(of: &impl Serialize) -> io::Result<Bytes> {
     let mut framed = BytesMut::new();
     codec().encode(
-        Bytes::from(postcard::to_stdvec(of).map_err(io::Error::other)?),
+        Bytes::from(postcard::to_vec(of).map_err(io::Error::other)?),
         &mut framed,
     )?;
     Ok(framed.freeze())
 }
 
+type Decoded<T> = Result<T, DeserializerError<UnexpectedEnd, Infallible>>;
+
 /// Splits a stream of bytes into messages, and decodes each with `decode`.
 fn messages<T, E>(
     chunks: impl Stream<Item = Result<Bytes, E>> + Unpin,
-    decode: fn(&[u8]) -> postcard::Result<T>,
+    decode: fn(&[u8]) -> Decoded<T>,
 ) -> impl Stream<Item = io::Result<T>>
 where
     E: std::error::Error + Send + Sync + 'static,
@@ -103,7 +107,7 @@ fn result_message(result: AppendResult<TypeConfig>) -> io::Result<Bytes> {
     }
 }
 
-fn decode_result(message: &[u8]) -> postcard::Result<AppendResult<TypeConfig>> {
+fn decode_result(message: &[u8]) -> Decoded<AppendResult<TypeConfig>> {
     let (Coded(mut result), rest) =
         postcard::take_from_bytes::<Coded<AppendResult<TypeConfig>>>(message)?;
     if let Err(AppendError::Conflict { hint, .. }) = &mut result
@@ -117,7 +121,7 @@ fn decode_result(message: &[u8]) -> postcard::Result<AppendResult<TypeConfig>> {
 
 /// A request, and for how many milliseconds its leader has had no contact with a quorum. The
 /// previous release does not send this time, and counts as connected.
-fn decode_request(message: &[u8]) -> postcard::Result<(Request, Option<u64>)> {
+fn decode_request(message: &[u8]) -> Decoded<(Request, Option<u64>)> {
     let (Coded(request), rest) = postcard::take_from_bytes(message)?;
     Ok((
         request,
@@ -459,7 +463,7 @@ mod tests {
         assert!(read.is_ok(), "postcard refuses bytes after a value");
     }
 
-    fn decode_text(message: &[u8]) -> postcard::Result<String> {
+    fn decode_text(message: &[u8]) -> Decoded<String> {
         postcard::from_bytes(message)
     }
 

@@ -273,7 +273,7 @@ impl PeerLink {
         question: &Q,
         option: &RPCOption,
     ) -> Rpc<A> {
-        let body = postcard::to_stdvec(question)
+        let body = postcard::to_vec(question)
             .map_err(|error| RPCError::Network(NetworkError::new(&error)))?;
         let link = self.clone();
         let request = self.request(path).body(whole(body));
@@ -312,7 +312,7 @@ impl PeerLink {
         vote: Vote,
         snapshot: SnapshotOf,
     ) -> io::Result<SnapshotResponse<TypeConfig>> {
-        let header = postcard::to_stdvec(&(Coded(vote), Coded(snapshot.meta.clone())))
+        let header = postcard::to_vec(&(Coded(vote), Coded(snapshot.meta.clone())))
             .map_err(io::Error::other)?;
         let (progress, sent) = watch::channel(());
         let chunks = ReaderStream::new(tokio::fs::File::open(&snapshot.snapshot.path).await?)
@@ -466,7 +466,7 @@ fn failed(error: impl ToString) -> Response {
 }
 
 fn answer(done: Result<impl Format, impl ToString>) -> Result<Response, Response> {
-    Ok(postcard::to_stdvec(&Coded(done.map_err(failed)?))
+    Ok(postcard::to_vec(&Coded(done.map_err(failed)?))
         .map_err(failed)?
         .into_response())
 }

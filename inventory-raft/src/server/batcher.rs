@@ -79,7 +79,7 @@ impl Batcher {
             .map(Command::since)
             .max()
             .unwrap_or_default();
-        let bytes = postcard::experimental::serialized_size(&commands).unwrap_or(usize::MAX);
+        let bytes = postcard::serialized_size(&commands).unwrap_or(usize::MAX);
         if bytes > MAX_SUBMISSION_BYTES {
             return Err(SubmitError::TooLarge(bytes));
         }

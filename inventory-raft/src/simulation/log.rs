@@ -27,7 +27,7 @@ pub(super) fn identify(entry: &LogEntry) -> (Position, [u8; 32]) {
         leader: leader.node_id,
     };
     // This cannot fail for an entry that came from a log.
-    let content = postcard::to_stdvec(entry).unwrap_or_default();
+    let content = postcard::to_vec(entry).unwrap_or_default();
     (position, *blake3::hash(&content).as_bytes())
 }
 

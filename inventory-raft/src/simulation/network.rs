@@ -140,7 +140,7 @@ impl Link {
         question: &impl Serialize,
         limit: Duration,
     ) -> io::Result<A> {
-        let body = postcard::to_stdvec(question).map_err(io::Error::other)?;
+        let body = postcard::to_vec(question).map_err(io::Error::other)?;
         let asked = Instant::now();
         let answer = timeout(
             limit,
@@ -250,8 +250,7 @@ pub(super) async fn answer(
     promised: impl Fn(StoredVote),
 ) -> io::Result<Bytes> {
     let clock = clock::now().0;
-    let write =
-        |answer: postcard::Result<Vec<u8>>| answer.map(Bytes::from).map_err(io::Error::other);
+    let write = |answer: Result<Vec<u8>, _>| answer.map(Bytes::from).map_err(io::Error::other);
     match rpc {
         Rpc::Vote => {
             let given = server
@@ -260,7 +259,7 @@ pub(super) async fn answer(
                 .await
                 .map_err(io::Error::other)?;
             promised(stored(&given.vote));
-            write(postcard::to_stdvec(&(clock, Coded(given))))
+            write(postcard::to_vec(&(clock, Coded(given))))
         }
         Rpc::PreVote => {
             let given = server
@@ -268,7 +267,7 @@ pub(super) async fn answer(
                 .pre_vote(read::<Candidacy>(&body)?.into_request(&server.raft))
                 .await
                 .map_err(io::Error::other)?;
-            write(postcard::to_stdvec(&(clock, Coded(given))))
+            write(postcard::to_vec(&(clock, Coded(given))))
         }
         Rpc::TransferLeader => {
             let Coded(transfer) = read(&body)?;
@@ -277,7 +276,7 @@ pub(super) async fn answer(
                 .handle_transfer_leader(transfer)
                 .await
                 .map_err(io::Error::other)?;
-            write(postcard::to_stdvec(&(clock, Coded(done))))
+            write(postcard::to_vec(&(clock, Coded(done))))
         }
         Rpc::Snapshot => {
             let (Coded(vote), Coded(meta), file): (Coded<Vote>, Coded<SnapshotMeta>, Vec<u8>) =
@@ -291,7 +290,7 @@ pub(super) async fn answer(
                 .install_full_snapshot(vote, snapshot)
                 .await
                 .map_err(io::Error::other)?;
-            write(postcard::to_stdvec(&(clock, Coded(done))))
+            write(postcard::to_vec(&(clock, Coded(done))))
         }
     }
 }

@@ -34,7 +34,7 @@ impl Applied {
     /// The position in the log, as checkpoints store it.
     pub(crate) fn encode_meta(&self) -> io::Result<Vec<u8>> {
         let membership = Coded(self.membership.clone());
-        postcard::to_stdvec(&(Coded(self.last_applied), membership, &self.used_node_ids))
+        postcard::to_vec(&(Coded(self.last_applied), membership, &self.used_node_ids))
             .map_err(io::Error::other)
     }
 }

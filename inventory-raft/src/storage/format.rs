@@ -188,10 +188,10 @@ impl Format for SnapshotMeta {
 #[cfg(test)]
 #[track_caller]
 pub(crate) fn assert_bytes<T: Serialize + DeserializeOwned>(value: T, golden: &[u8]) {
-    assert_eq!(postcard::to_stdvec(&value).unwrap(), golden);
+    assert_eq!(postcard::to_vec(&value).unwrap(), golden);
     let (read, rest) = postcard::take_from_bytes::<T>(golden).unwrap();
     assert!(rest.is_empty(), "{rest:?} was not read");
-    assert_eq!(postcard::to_stdvec(&read).unwrap(), golden);
+    assert_eq!(postcard::to_vec(&read).unwrap(), golden);
 }
 
 /// Golden bytes, from the definitions of openraft 0.10.0-alpha.37, which released nodes serialize.

@@ -3,6 +3,7 @@
 
 use std::io::{self, Read, Write};
 
+use postcard::{DecodeError, DeserializerError};
 use raft_log::codeq::{Decode, Encode};
 
 use super::{
@@ -23,7 +24,7 @@ fn checked(length: usize) -> io::Result<u32> {
 
 impl<T: Format> Encode for Coded<T> {
     fn encode<W: Write>(&self, mut out: W) -> Result<usize, io::Error> {
-        let bytes = postcard::to_stdvec(self).map_err(io::Error::other)?;
+        let bytes = postcard::to_vec(self).map_err(io::Error::other)?;
         let length = checked(bytes.len())?;
         out.write_all(&length.to_be_bytes())?;
         out.write_all(&bytes)?;
@@ -46,7 +47,7 @@ impl<T: Format> Decode for Coded<T> {
                 io::ErrorKind::InvalidData,
                 "a log value is shorter than its length",
             )),
-            Err(postcard::Error::DeserializeUnexpectedEnd) if is_short => {
+            Err(DeserializerError::Decode(DecodeError::Pop(_))) if is_short => {
                 Err(io::ErrorKind::UnexpectedEof.into())
             }
             Err(error) => Err(io::Error::new(io::ErrorKind::InvalidData, error)),

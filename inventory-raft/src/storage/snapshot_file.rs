@@ -105,7 +105,7 @@ pub(super) fn write_format_3(path: &Path, frozen: &Frozen) -> io::Result<()> {
 
 fn write_head(out: &mut impl Write, magic: &[u8; 8], header: &Header) -> io::Result<()> {
     out.write_all(magic)?;
-    write_block(out, &postcard::to_stdvec(header).map_err(io::Error::other)?)
+    write_block(out, &postcard::to_vec(header).map_err(io::Error::other)?)
 }
 
 /// Reads only the header.
@@ -183,7 +183,7 @@ impl BlockWriter {
     fn close_block(&mut self) -> io::Result<()> {
         write_block(
             &mut self.out,
-            &postcard::to_stdvec(&self.block).map_err(io::Error::other)?,
+            &postcard::to_vec(&self.block).map_err(io::Error::other)?,
         )?;
         self.block.clear();
         self.unsynced += self.bytes;
@@ -208,7 +208,7 @@ impl BlockWriter {
         };
         write_block(
             &mut self.out,
-            &postcard::to_stdvec(&trailer).map_err(io::Error::other)?,
+            &postcard::to_vec(&trailer).map_err(io::Error::other)?,
         )?;
         self.out
             .into_inner()

@@ -211,7 +211,7 @@ fn logs_and_snapshots_keep_their_bytes() {
         writeln!(
             written,
             "command {name} {}",
-            hex(&postcard::to_stdvec(&entry).unwrap())
+            hex(&postcard::to_vec(&entry).unwrap())
         )
         .unwrap();
         state.apply_entry(entry.time, &entry.decode().unwrap());

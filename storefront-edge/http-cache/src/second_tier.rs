@@ -242,7 +242,7 @@ impl SecondTier {
         };
         let stale_s = lifetime.while_revalidate_s.max(lifetime.if_error_s);
         let ttl_s = lifetime.fresh_s.saturating_add(stale_s).min(MAX_TTL_S);
-        let Ok(entry) = postcard::to_allocvec(&Entry::new(stored)) else {
+        let Ok(entry) = postcard::to_vec(&Entry::new(stored)) else {
             return;
         };
         let tags = tags

@@ -386,7 +386,7 @@ impl State<'_> {
         let ids = (0..self.ids.len()).map(|at| (self.state(at), self.is_closed(at)));
         let notes: Vec<_> = self.ledger.notes.table.after(None).collect();
         let ledger = (ids.collect::<Vec<_>>(), notes, self.ledger.notes.floor);
-        (self.facts.clone(), postcard::to_stdvec(&ledger).unwrap())
+        (self.facts.clone(), postcard::to_vec(&ledger).unwrap())
     }
 }
 
