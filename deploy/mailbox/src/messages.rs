@@ -5,7 +5,7 @@ use std::{
     sync::{Arc, Mutex, MutexGuard, PoisonError},
 };
 
-use mail_parser::MessageParser;
+use mail_parser::{MessageParser, PartKind};
 use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 
@@ -62,7 +62,9 @@ impl Messages {
             return false;
         };
         // The parser also converts plain text to HTML, so check what the e-mail contains.
-        let has_html = email.html_part(0).is_some_and(|part| part.is_text_html());
+        let has_html = email
+            .html_body()
+            .any(|part| matches!(part.kind(), PartKind::Html));
         let reply_to = email.reply_to().and_then(|all| all.first()?.address());
         for to in recipients {
             self.add(Message {
