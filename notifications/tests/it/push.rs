@@ -11,7 +11,7 @@ use test_support::{eventually, until};
 use tokio::net::TcpListener;
 use web_push_native::{
     Auth, decrypt,
-    p256::{SecretKey, elliptic_curve::sec1::ToEncodedPoint},
+    p256::{SecretKey, elliptic_curve::sec1::ToSec1Point},
 };
 
 use super::running::Running;
@@ -40,7 +40,7 @@ async fn a_browser_gets_an_encrypted_and_signed_message_once() {
 
     let key = SecretKey::from_slice(&[7; 32]).unwrap();
     let auth = [9; 16];
-    let public = BASE64.encode(key.public_key().to_encoded_point(false).as_bytes());
+    let public = BASE64.encode(key.public_key().to_sec1_point(false).as_bytes());
     let browser = |origin: &str| json!({"endpoint": format!("{origin}/send/1"), "p256dh": public, "auth": BASE64.encode(auth)});
     let order = running.order(None);
     // A browser cannot make the shop send requests into its private network.
