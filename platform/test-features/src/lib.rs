@@ -2,3 +2,6 @@
 //! Otherwise `cargo deploy up` and `cargo deploy test` would each compile all services.
 //!
 //! Nothing depends on this crate, so no program contains its dependencies.
+
+use jsonschema as _;
+use reqwest as _;
