@@ -4,10 +4,14 @@
 //! text it cannot evaluate, unless a `// Dynamic SQL: reason` comment stands above the statement.
 
 mod queries;
+mod schema;
 mod source;
 mod text;
 
-use std::{fs, path::Path};
+use std::{
+    fs,
+    path::{Path, PathBuf},
+};
 
 use sqlx::{
     AssertSqlSafe, Connection, Executor, PgConnection, SqlSafeStr, Statement, migrate::Migrator,
@@ -15,6 +19,23 @@ use sqlx::{
 
 use queries::Query;
 use source::Source;
+
+fn repository() -> &'static Path {
+    let own = Path::new(env!("CARGO_MANIFEST_DIR"));
+    own.ancestors().nth(2).unwrap()
+}
+
+/// The folders of the services that have a database.
+fn services() -> Vec<PathBuf> {
+    let folders = fs::read_dir(repository())
+        .unwrap()
+        .map(|entry| entry.unwrap().path());
+    let services: Vec<_> = folders
+        .filter(|folder| folder.join("migrations").is_dir())
+        .collect();
+    assert!(services.len() >= 4, "found only {services:?}");
+    services
+}
 
 async fn connect() -> PgConnection {
     let url = test_support::database("sql_check").await;
@@ -53,12 +74,8 @@ async fn check(sql: &mut PgConnection, query: &Query) -> Result<(), String> {
 
 #[tokio::test]
 async fn all_fixed_sql_matches_the_schema() {
-    let repository = Path::new(env!("CARGO_MANIFEST_DIR"))
-        .ancestors()
-        .nth(2)
-        .unwrap();
     let queries_of = |name: &str| {
-        let found = queries::find(&source::read(&repository.join(name)));
+        let found = queries::find(&source::read(&repository().join(name)));
         let fixed = found.iter().filter(|query| query.texts.is_some()).count();
         let binds = found.iter().filter(|query| !query.binds.is_empty()).count();
         let tuples = found.iter().filter_map(|query| query.tuple_fields).count();
@@ -70,15 +87,8 @@ async fn all_fixed_sql_matches_the_schema() {
     // Each service runs these in its own database.
     let shared = queries_of("platform");
     let imports = queries_of("shopify");
-    let folders = fs::read_dir(repository)
-        .unwrap()
-        .map(|entry| entry.unwrap().path());
-    let services: Vec<_> = folders
-        .filter(|folder| folder.join("migrations").is_dir())
-        .collect();
-    assert!(services.len() >= 4, "found only {services:?}");
     let mut errors = Vec::new();
-    for service in services {
+    for service in services() {
         let name = service.file_name().unwrap().to_str().unwrap();
         let mut sql = connect().await;
         for migration in Migrator::new(service.join("migrations"))
