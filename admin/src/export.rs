@@ -213,7 +213,7 @@ mod tests {
     /// Programs and spreadsheets find the columns by their places.
     #[test]
     fn new_columns_come_last() {
-        let released = include_str!("../../deploy/contract/820097d2/orders.csv").trim();
+        let released = include_str!("../../deploy/contract/fcc32fc4/orders.csv").trim();
         assert!(COLUMNS.join(",").starts_with(released));
     }
 }

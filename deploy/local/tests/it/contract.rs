@@ -1,11 +1,11 @@
-//! Today's programs keep the contract of each release.
+//! Today's programs keep the contract of the last release.
 //!
-//! `deploy/contract/` has a folder for each release, named after its commit. `docs/operate/upgrades.md`
-//! states the promise.
+//! `deploy/contract/` has a folder with the stored shop of each release, named after its commit. That
+//! of the last release also records its interfaces. `docs/operate/upgrades.md` states the promises.
 
 mod commands;
-mod corrections;
 mod documents;
+mod removals;
 mod schemas;
 
 use std::{
@@ -28,8 +28,18 @@ pub(crate) fn releases() -> Vec<PathBuf> {
     found
 }
 
+/// The folder of the only release whose interfaces are recorded.
+pub(crate) fn last_release() -> PathBuf {
+    let mut recorded = releases();
+    recorded.retain(|release| release.join("openapi").exists());
+    assert_eq!(recorded.len(), 1, "keep one record: {recorded:?}");
+    recorded.remove(0)
+}
+
 /// Fails with all `broken` promises, because a change often breaks several.
 pub(crate) fn assert_kept(release: &Path, broken: &[String]) {
+    let broken = broken.iter().map(String::as_str);
+    let broken = Vec::from_iter(broken.filter(|promise| !removals::is_intended(promise)));
     assert!(
         broken.is_empty(),
         "programs written against {} stop working:\n{}",

@@ -1,4 +1,4 @@
-//! Commands, flags and variables: each script that starts a program of a release still works.
+//! Commands, flags and variables: each script that starts a program of the last release still works.
 //!
 //! `UPDATE_CONTRACT=COMMIT` writes the file of a release. Use it only with the release's binaries.
 
@@ -10,7 +10,7 @@ use std::{
 
 use serde_json::{Value, json};
 
-use super::{assert_kept, releases};
+use super::{assert_kept, last_release};
 use crate::running::program;
 
 /// Programs with their own command lines. `deploy bench` is `deploy-bench`.
@@ -182,18 +182,16 @@ fn today() -> BTreeMap<String, Value> {
 #[test]
 fn each_released_command_line_still_works() {
     let today = today();
-    for release in releases() {
-        let file = release.join("commands.json");
-        let name = release.file_name().unwrap();
-        if env::var_os("UPDATE_CONTRACT").is_some_and(|update| update == name) {
-            let text = serde_json::to_string_pretty(&today).unwrap() + "\n";
-            fs::write(&file, text).unwrap();
-        }
-        let old: BTreeMap<String, Value> =
-            serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-        assert!(old.len() > 50, "{} commands", old.len());
-        assert_kept(&release, &broken(&old, &today));
+    let release = last_release();
+    let file = release.join("commands.json");
+    let name = release.file_name().unwrap();
+    if env::var_os("UPDATE_CONTRACT").is_some_and(|update| update == name) {
+        let text = serde_json::to_string_pretty(&today).unwrap() + "\n";
+        fs::write(&file, text).unwrap();
     }
+    let old: BTreeMap<String, Value> = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    assert!(old.len() > 50, "{} commands", old.len());
+    assert_kept(&release, &broken(&old, &today));
 }
 
 #[test]

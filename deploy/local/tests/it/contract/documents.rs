@@ -6,7 +6,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 
 use serde_json::{Map, Value, json};
 
-use super::{assert_kept, corrections::is_correction, releases};
+use super::{assert_kept, last_release};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Direction {
@@ -18,8 +18,6 @@ enum Direction {
 
 /// A pair of documents, and the promises that the new one breaks.
 struct Comparison<'a> {
-    /// The name of the document, such as `orders.admin`.
-    name: &'a str,
     old: &'a Value,
     new: &'a Value,
     /// References that were compared already. Schemas can contain themselves.
@@ -90,9 +88,8 @@ fn without_null(schema: &Value) -> Value {
 }
 
 impl<'a> Comparison<'a> {
-    fn of(name: &'a str, old: &'a Value, new: &'a Value) -> Self {
+    fn of(old: &'a Value, new: &'a Value) -> Self {
         Self {
-            name,
             old,
             new,
             seen: BTreeSet::new(),
@@ -101,10 +98,7 @@ impl<'a> Comparison<'a> {
     }
 
     fn breaks(&mut self, place: &str, what: &str) {
-        let promise = format!("{place} {what}");
-        if !is_correction(self.name, &promise) {
-            self.broken.push(promise);
-        }
+        self.broken.push(format!("{place} {what}"));
     }
 
     /// The promises that a comparison would break.
@@ -123,11 +117,6 @@ impl<'a> Comparison<'a> {
     }
 
     fn schema(&mut self, place: &str, old: &Value, new: &Value, direction: Direction) {
-        // The released inventory refers to `Consistency` without defining it. To define it is a correction.
-        let reference = old["$ref"].as_str().map(|to| to.trim_start_matches('#'));
-        if reference.is_some_and(|to| self.old.pointer(to).is_none()) {
-            return;
-        }
         if let (Some(before), Some(now)) = (old["$ref"].as_str(), new["$ref"].as_str()) {
             let pair = (before.to_owned(), now.to_owned(), direction);
             if !self.seen.insert(pair) {
@@ -256,9 +245,8 @@ impl<'a> Comparison<'a> {
     }
 
     fn operation(&mut self, place: &str, old: &Value, new: &Value) {
-        // Documents of 820097d2 say `path` for some parameters of the query.
         let is_same = |before: &Value, now: &Value| {
-            before["name"] == now["name"] && (before["in"] == now["in"] || before["in"] == "path")
+            before["name"] == now["name"] && before["in"] == now["in"]
         };
         for before in items(&old["parameters"]) {
             let place = format!("{place} {}", before["name"]);
@@ -333,8 +321,8 @@ fn without_names(path: &str) -> String {
 }
 
 /// Lists the promises of `old` that `new` breaks.
-fn broken(name: &str, old: &Value, new: &Value) -> Vec<String> {
-    let mut comparison = Comparison::of(name, old, new);
+fn broken(old: &Value, new: &Value) -> Vec<String> {
+    let mut comparison = Comparison::of(old, new);
     let paths: Map<String, Value> = members(&new["paths"])
         .map(|(path, operations)| (without_names(path), operations.clone()))
         .collect();
@@ -358,47 +346,45 @@ fn read(path: &Path) -> Value {
 #[test]
 fn each_released_document_still_holds() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    for release in releases() {
-        let mut lost = Vec::new();
-        let mut compared = 0;
-        for entry in fs::read_dir(release.join("openapi")).unwrap() {
-            let path = entry.unwrap().path();
-            // `orders.admin.json` is `orders/openapi-admin.json`.
-            let name = path.file_stem().unwrap().to_str().unwrap();
-            let today = match name.strip_suffix(".admin") {
-                Some(service) => root.join(service).join("openapi-admin.json"),
-                None => root.join(name).join("openapi.json"),
-            };
-            let broken = broken(name, &read(&path), &read(&today));
-            lost.extend(broken.iter().map(|promise| format!("{name}: {promise}")));
-            compared += 1;
-        }
-        assert!(compared > 0, "{} has no documents", release.display());
-        assert_kept(&release, &lost);
+    let release = last_release();
+    let mut lost = Vec::new();
+    let mut compared = 0;
+    for entry in fs::read_dir(release.join("openapi")).unwrap() {
+        let path = entry.unwrap().path();
+        // `orders.admin.json` is `orders/openapi-admin.json`.
+        let name = path.file_stem().unwrap().to_str().unwrap();
+        let today = match name.strip_suffix(".admin") {
+            Some(service) => root.join(service).join("openapi-admin.json"),
+            None => root.join(name).join("openapi.json"),
+        };
+        let broken = broken(&read(&path), &read(&today));
+        lost.extend(broken.iter().map(|promise| format!("{name}: {promise}")));
+        compared += 1;
     }
+    assert!(compared > 0, "{} has no documents", release.display());
+    assert_kept(&release, &lost);
 }
 
 /// Events are answers: their readers expect what they got.
 #[test]
 fn each_released_event_still_comes() {
     let today = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../orders/schemas");
-    for release in releases() {
-        let mut lost = Vec::new();
-        for entry in fs::read_dir(release.join("events")).unwrap() {
-            let path = entry.unwrap().path();
-            let name = path.file_name().unwrap().to_str().unwrap();
-            let Ok(text) = fs::read(today.join(name)) else {
-                lost.push(format!("{name} is gone"));
-                continue;
-            };
-            let old = read(&path);
-            let new = serde_json::from_slice(&text).unwrap();
-            let mut comparison = Comparison::of(name, &old, &new);
-            comparison.schema(name, &old, &new, Direction::Response);
-            lost.append(&mut comparison.broken);
-        }
-        assert_kept(&release, &lost);
+    let release = last_release();
+    let mut lost = Vec::new();
+    for entry in fs::read_dir(release.join("events")).unwrap() {
+        let path = entry.unwrap().path();
+        let name = path.file_name().unwrap().to_str().unwrap();
+        let Ok(text) = fs::read(today.join(name)) else {
+            lost.push(format!("{name} is gone"));
+            continue;
+        };
+        let old = read(&path);
+        let new = serde_json::from_slice(&text).unwrap();
+        let mut comparison = Comparison::of(&old, &new);
+        comparison.schema(name, &old, &new, Direction::Response);
+        lost.append(&mut comparison.broken);
     }
+    assert_kept(&release, &lost);
 }
 
 #[test]
@@ -416,11 +402,11 @@ fn finds_what_is_gone_newly_required_or_narrower() {
     let response =
         json!({"type": "object", "required": ["id"], "properties": {"id": {"type": "integer"}}});
     let old = document(request.clone(), response.clone());
-    assert_eq!(broken("cups", &old, &old), Vec::<String>::new());
+    assert_eq!(broken(&old, &old), Vec::<String>::new());
     let changed = |pointer: &str, value: Value| {
         let mut new = old.clone();
         *new.pointer_mut(pointer).unwrap() = value;
-        broken("cups", &old, &new)
+        broken(&old, &new)
     };
     let put = "/paths/~1v1~1cups~1{id}/put";
     let sent = format!("{put}/requestBody/content/application~1json/schema");
@@ -467,7 +453,7 @@ fn finds_what_is_gone_newly_required_or_narrower() {
         "name": {"type": "string", "enum": ["a", "b", "c"]}, "note": {"type": ["string", "null"]},
         "color": {"type": "string"}}});
     assert_eq!(
-        broken("cups", &old, &document(additions, response)),
+        broken(&old, &document(additions, response)),
         Vec::<String>::new()
     );
 }

@@ -1,5 +1,5 @@
-//! What the commands of a release printed for programs, today's commands print too: JSON, columns
-//! and exit codes.
+//! What the commands of the last release printed for programs, today's commands print too: JSON,
+//! columns and exit codes.
 //!
 //! `UPDATE_CONTRACT=COMMIT` writes the file of a release. Use it only with the release's binaries.
 
@@ -8,7 +8,7 @@ use std::{collections::BTreeMap, env, fs, process::Command};
 use serde_json::{Map, Value, json};
 
 use crate::{
-    contract::{assert_kept, compare, releases},
+    contract::{assert_kept, compare, last_release},
     running::{Running, lamps, program},
 };
 
@@ -73,7 +73,7 @@ fn columns(command: &mut Command) -> Value {
 }
 
 #[tokio::test]
-async fn commands_print_what_they_printed_in_each_release() {
+async fn commands_print_what_they_printed_in_the_last_release() {
     let running = Running::exclusive().await;
     running.sell(&lamps("printed")).await;
     let topology = running.topology();
@@ -116,31 +116,29 @@ async fn commands_print_what_they_printed_in_each_release() {
     let mut export = program("catalog");
     export.args(["export", "--format", "shopify", "--database-url", database]);
     today.insert("catalog export".to_owned(), columns(&mut export));
-    for release in releases() {
-        let file = release.join("answers.json");
-        let name = release.file_name().unwrap();
-        if env::var_os("UPDATE_CONTRACT").is_some_and(|update| update == name) {
-            fs::write(&file, serde_json::to_string_pretty(&today).unwrap() + "\n").unwrap();
-        }
-        let old: BTreeMap<String, Value> =
-            serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
-        let mut broken = Vec::new();
-        for (command, before) in &old {
-            compare(
-                command,
-                before,
-                today.get(command),
-                &has_same_type,
-                &mut broken,
-            );
-            if before["exit_code"] != today[command]["exit_code"] {
-                let codes = (&before["exit_code"], &today[command]["exit_code"]);
-                broken.push(format!(
-                    "{command} ended with {}, and ends with {}",
-                    codes.0, codes.1
-                ));
-            }
-        }
-        assert_kept(&release, &broken);
+    let release = last_release();
+    let file = release.join("answers.json");
+    let name = release.file_name().unwrap();
+    if env::var_os("UPDATE_CONTRACT").is_some_and(|update| update == name) {
+        fs::write(&file, serde_json::to_string_pretty(&today).unwrap() + "\n").unwrap();
     }
+    let old: BTreeMap<String, Value> = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
+    let mut broken = Vec::new();
+    for (command, before) in &old {
+        compare(
+            command,
+            before,
+            today.get(command),
+            &has_same_type,
+            &mut broken,
+        );
+        if before["exit_code"] != today[command]["exit_code"] {
+            let codes = (&before["exit_code"], &today[command]["exit_code"]);
+            broken.push(format!(
+                "{command} ended with {}, and ends with {}",
+                codes.0, codes.1
+            ));
+        }
+    }
+    assert_kept(&release, &broken);
 }
