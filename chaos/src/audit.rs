@@ -11,7 +11,7 @@ mod verdicts;
 
 use std::{collections::BTreeMap, path::PathBuf, pin::pin, time::Duration};
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use deploy_api::Topology;
 use futures_util::{TryStreamExt, future::ready};
 use indicatif::ProgressBar;
@@ -142,6 +142,7 @@ pub async fn read_stores(
     let mut sql = PgConnection::connect(url)
         .await
         .context("cannot reach PostgreSQL")?;
+    ensure_migrated(&mut sql).await?;
     let mut audit = Audit {
         log_time_ms: reservations::log_time_ms(&client, &context).await?,
         own_time_ms: reservations::ms(OffsetDateTime::now_utc()),
@@ -174,6 +175,17 @@ pub async fn read_stores(
         totals.stock.insert(sku, sku_totals);
     }
     Ok(totals)
+}
+
+/// Looks for the newest relation that the audit's statements rely on.
+async fn ensure_migrated(sql: &mut PgConnection) -> anyhow::Result<()> {
+    let exists = sqlx::query_scalar("select to_regclass('gift_card_by_credit_order') is not null");
+    let is_migrated: bool = exists.fetch_one(sql).await?;
+    ensure!(
+        is_migrated,
+        "the database lacks tables of `orders`. Check its URL, or upgrade the shop first"
+    );
+    Ok(())
 }
 
 /// The most units of a SKU that the shop could ever sell in advance. PostgreSQL has a copy of the

@@ -10,6 +10,7 @@ pub mod drill;
 pub mod experiment;
 pub mod fault;
 pub mod history;
+mod legacy;
 mod live;
 pub mod program;
 pub mod prove;
@@ -30,9 +31,4 @@ pub fn command_name() -> &'static str {
     } else {
         "chaos"
     }
-}
-
-/// The released name of [`command_name`].
-pub fn program() -> &'static str {
-    command_name()
 }

@@ -287,7 +287,7 @@ impl Run {
                 path: path.to_owned(),
                 source,
             })?;
-        // The files of earlier releases have a zero for what they did not check.
+        // A file can have a zero for what its run did not check.
         run.limit_claims();
         Ok(run)
     }

@@ -401,7 +401,7 @@ impl Shopper {
         self.note_view(&format!("code {code} {enters}"), began, response);
     }
 
-    /// As `accounts` does it. A released version does not, and the result can get lost.
+    /// As `accounts` does it. The request or its result can get lost.
     async fn prepare_join(&self, guest: &Owner) -> Option<PreparedJoin> {
         let world = &self.shop.world;
         if world.percent(15) {

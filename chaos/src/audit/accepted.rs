@@ -9,13 +9,8 @@ pub(crate) fn name(kind: &str, subject: &str) -> String {
     format!("{kind}:{subject}")
 }
 
-/// Their [names](name). The database of an earlier release has none.
+/// Their [names](name).
 pub(crate) async fn read(sql: &mut PgConnection) -> sqlx::Result<BTreeSet<String>> {
-    let exists = sqlx::query_scalar("select to_regclass('accepted_finding') is not null");
-    let exists: bool = exists.fetch_one(&mut *sql).await?;
-    if !exists {
-        return Ok(BTreeSet::new());
-    }
     let names = sqlx::query_scalar::<_, String>("select name from accepted_finding");
     Ok(names.fetch_all(sql).await?.into_iter().collect())
 }
@@ -29,6 +24,6 @@ pub(crate) async fn add(
         "insert into accepted_finding (name, reason) select unnest($1::text[]), $2 on conflict do nothing",
     );
     let inserted = insert.bind(names).bind(reason).execute(sql).await;
-    inserted.context("cannot store the accepted findings; upgrade `orders` first")?;
+    inserted.context("cannot store the accepted findings")?;
     Ok(())
 }

@@ -1,7 +1,8 @@
 //! Checks the ledger of sellers against the records of payments, gift cards, refunds and payouts.
 //!
 //! Each check is one statement. It sees an order and its bookings at the same moment, because they
-//! change in one transaction.
+//! change in one transaction. The view `any_booking` includes the bookings of test orders, which must
+//! be as right as the others.
 
 use anyhow::Context;
 use sqlx::{AssertSqlSafe, PgConnection};
@@ -13,7 +14,7 @@ use crate::check::Difference;
 const MAX_DIFFERENCES: i64 = 1_000;
 
 const UNBALANCED: &str = "
-    select id, total from (select id, payment + gift_cards + shop + commission + commission_tax + open + due + paid_out as total from booking) sums
+    select id, total from (select id, payment + gift_cards + shop + commission + commission_tax + open + due + paid_out as total from any_booking) sums
     where total <> 0 order by id limit $1";
 
 /// The orders with goods of sellers. An order that gift cards have paid is booked with its invoice or its
@@ -30,7 +31,7 @@ const SOLD: &str = "
         where id in (select order_id from order_item where sku like 'seller:%') and price -> 'quote' ? 'parts'
             and not (price -> 'quote' ->> 'to_pay' = '0' and (recorded_at > now() - $1 * interval '1 millisecond'
                      or (shop_order.version = 1 and (exists (select from document_due where order_id = shop_order.id)
-                                                     or to_jsonb(shop_order) ->> 'is_test' is not distinct from 'true')))))";
+                                                     or shop_order.is_test)))))";
 
 /// Effects of version 0 undo a second sale under the order's id. Staff record the money of an order
 /// with `pay_later`, and what came too much is not the shop's. They also record that of a shop without
@@ -54,7 +55,7 @@ const NOT_SHARED: &str = ",
         from sold),
     booked as (
         select order_id as id, currency, sum(shop + commission + commission_tax + open + due + paid_out)::bigint as booked
-        from booking where order_id in (select id from sold) group by 1, 2)
+        from any_booking where order_id in (select id from sold) group by 1, 2)
     select id, currency::text, coalesce(kept, 0), coalesce(booked, 0) from kept full join booked using (id, currency)
     where coalesce(kept, 0) <> coalesce(booked, 0) order by id limit $2";
 
@@ -63,10 +64,10 @@ const NOT_SHARED: &str = ",
 const NOT_BOOKED: &str = "
     select id, part ->> 'seller' from sold, jsonb_array_elements(quote -> 'parts') part
     where is_paid and part ? 'seller' and (part ->> 'total')::bigint > 0
-        and not exists (select from booking where order_id = sold.id and seller = part ->> 'seller')
+        and not exists (select from any_booking where order_id = sold.id and seller = part ->> 'seller')
         and not exists (select from order_transition
                         where order_id = sold.id and (change ->> 'refund')::bigint > 0
-                            and version <= coalesce(paid_version, (select min(version) from booking where order_id = sold.id), version)
+                            and version <= coalesce(paid_version, (select min(version) from any_booking where order_id = sold.id), version)
                             and (change ->> 'kind' = 'cancelled' or change ->> 'seller' = part ->> 'seller'
                                  or exists (select from jsonb_array_elements(change -> 'lines') line
                                             where starts_with(line ->> 'sku', 'seller:' || (part ->> 'seller') || ':'))))
@@ -80,12 +81,7 @@ const PAYOUTS: &str = "
     where bookings is distinct from 1 or booked is distinct from case state when 'failed' then 0 else amount - returned end
     order by id limit $1";
 
-/// Returns no differences if the database has no ledger.
 pub async fn differences(sql: &mut PgConnection, grace_ms: u64) -> anyhow::Result<Vec<Difference>> {
-    let has_ledger = sqlx::query_scalar::<_, bool>("select to_regclass('booking') is not null");
-    if !has_ledger.fetch_one(&mut *sql).await? {
-        return Ok(Vec::new());
-    }
     let grace_ms = i64::try_from(grace_ms).unwrap_or(i64::MAX);
     compare(sql, grace_ms)
         .await
@@ -93,21 +89,13 @@ pub async fn differences(sql: &mut PgConnection, grace_ms: u64) -> anyhow::Resul
 }
 
 async fn compare(sql: &mut PgConnection, grace_ms: i64) -> sqlx::Result<Vec<Difference>> {
-    let has_test_orders =
-        sqlx::query_scalar::<_, bool>("select to_regclass('any_booking') is not null");
-    let ledger = match has_test_orders.fetch_one(&mut *sql).await? {
-        true => "from any_booking",
-        false => "from booking",
-    };
-    // The bookings of test orders have a table of their own, and must be as right as the others.
-    let with_tests = |parts: &[&str]| AssertSqlSafe(parts.concat().replace("from booking", ledger));
+    let of_sold = |statement: &str| AssertSqlSafe(format!("{SOLD}{statement}"));
     let mut found = Vec::new();
-    let unbalanced =
-        sqlx::query_as::<_, (i64, i64)>(with_tests(&[UNBALANCED])).bind(MAX_DIFFERENCES);
+    let unbalanced = sqlx::query_as::<_, (i64, i64)>(UNBALANCED).bind(MAX_DIFFERENCES);
     for (booking, sum) in unbalanced.fetch_all(&mut *sql).await? {
         found.push(Difference::UnbalancedBooking { booking, sum });
     }
-    let not_shared = sqlx::query_as::<_, (Uuid, String, i64, i64)>(with_tests(&[SOLD, NOT_SHARED]));
+    let not_shared = sqlx::query_as::<_, (Uuid, String, i64, i64)>(of_sold(NOT_SHARED));
     for (order, currency, kept, booked) in not_shared
         .bind(grace_ms)
         .bind(MAX_DIFFERENCES)
@@ -121,7 +109,7 @@ async fn compare(sql: &mut PgConnection, grace_ms: i64) -> sqlx::Result<Vec<Diff
             booked,
         });
     }
-    let not_booked = sqlx::query_as::<_, (Uuid, String)>(with_tests(&[SOLD, NOT_BOOKED]));
+    let not_booked = sqlx::query_as::<_, (Uuid, String)>(of_sold(NOT_BOOKED));
     for (order, seller) in not_booked
         .bind(grace_ms)
         .bind(MAX_DIFFERENCES)

@@ -56,11 +56,6 @@ impl Snapshot {
 
     /// Units of each SKU in the orders that `orders archive` has moved into files.
     pub(super) async fn archived_units(&mut self) -> anyhow::Result<BTreeMap<String, u64>> {
-        let is_known = sqlx::query_scalar("select to_regclass('archived_units') is not null");
-        let is_known: bool = is_known.fetch_one(&mut self.orders).await?;
-        if !is_known {
-            return Ok(BTreeMap::new());
-        }
         let archived = sqlx::query_as::<_, (String, i64)>("select sku, units from archived_units");
         let archived = archived
             .fetch_all(&mut self.orders)

@@ -16,8 +16,8 @@ use crate::check::{ReservationSummary, lines};
 /// Pages in the queue. Four pages of 2,000 reservations need two megabytes.
 const MAX_QUEUED_PAGES: usize = 4;
 
-/// The time on the clock that stamps reservations, in milliseconds since 1970. An earlier release does
-/// not tell it, so this machine's clock stands in.
+/// The time on the clock that stamps reservations, in milliseconds since 1970. If the leader does not
+/// tell it, this machine's clock stands in.
 pub(super) async fn log_time_ms(
     client: &InventoryClient,
     context: &CallContext,

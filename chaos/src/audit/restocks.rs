@@ -31,17 +31,10 @@ const TOO_MUCH: &str = "
     where back.units > coalesce(bought.units, 0)
     order by 1, 2 limit $1";
 
-/// Returns no differences if the database has no table `order_effect`.
 pub(super) async fn differences(
     sql: &mut PgConnection,
     grace_ms: u64,
 ) -> anyhow::Result<Vec<Difference>> {
-    let known: bool = sqlx::query_scalar("select to_regclass('order_effect') is not null")
-        .fetch_one(&mut *sql)
-        .await?;
-    if !known {
-        return Ok(Vec::new());
-    }
     let unsigned = |number: i64| u64::try_from(number).unwrap_or_default();
     let mut found = Vec::new();
     let grace_ms = i64::try_from(grace_ms).unwrap_or(i64::MAX);

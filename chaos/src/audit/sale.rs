@@ -32,10 +32,7 @@ use indicatif::ProgressBar;
 use sqlx::{Connection, Executor, PgConnection};
 use uuid::Uuid;
 
-use self::{
-    history::History,
-    record::{Record, Schema},
-};
+use self::{history::History, record::Record};
 use super::{Inventory, accepted};
 use crate::check::SkuTotals;
 
@@ -54,26 +51,21 @@ pub(super) async fn check(
     let mut sql = PgConnection::connect(url)
         .await
         .context("cannot reach PostgreSQL")?;
-    let schema = Schema::read(&mut sql).await?;
     let grace_s = grace.as_secs_f64();
     let mut report = SaleReport::default();
     report.accepted_names = accepted::read(&mut sql).await?;
     progress.set_message("checking orders");
     progress.set_position(0);
-    check_orders(&mut sql, schema, grace_s, &mut report, progress)
+    check_orders(&mut sql, grace_s, &mut report, progress)
         .await
         .context("cannot read the orders in PostgreSQL")?;
-    strays::check(&mut sql, schema, &mut report).await?;
+    strays::check(&mut sql, &mut report).await?;
     memos::check(&mut sql, inventory, &mut report).await?;
-    if schema.has_losses {
-        progress.set_message("checking derived tables");
-        derived::check(&mut sql, grace_s, &mut report).await?;
-        keys::check_stock(&mut sql, inventory, &mut report).await?;
-    } else {
-        report.skip("derived tables and the shares of sellers: the database has the schema of an earlier release");
-    }
+    progress.set_message("checking derived tables");
+    derived::check(&mut sql, grace_s, &mut report).await?;
+    keys::check_stock(&mut sql, inventory, &mut report).await?;
     progress.set_message("checking restocks");
-    receipts::check(&mut sql, inventory, schema, &mut report).await?;
+    receipts::check(&mut sql, inventory, &mut report).await?;
     cards::check_balances(&mut sql, (inventory, stock), grace_s, &mut report).await?;
     coupons::check(&mut sql, inventory, &mut report).await?;
     if let Some(provider) = provider {
@@ -91,7 +83,6 @@ pub(super) async fn check(
 
 async fn check_orders(
     sql: &mut PgConnection,
-    schema: Schema,
     grace_s: f64,
     report: &mut SaleReport,
     progress: &ProgressBar,
@@ -103,20 +94,18 @@ async fn check_orders(
             .await?;
         // Compiling a statement takes longer than running it on one batch.
         snapshot.execute("set local jit = off").await?;
-        let batch = record::batch(&mut snapshot, schema, after, grace_s).await?;
+        let batch = record::batch(&mut snapshot, after, grace_s).await?;
         after = batch.last().map(|(last, _)| *last);
         let mut sold_cards = Vec::new();
         for (id, record) in &batch {
             match record {
                 Ok(record) => {
                     let history = History::of(record);
-                    check_order(record, &history, schema, report);
-                    if schema.has_losses {
-                        report.add(
-                            Guarantee::Money,
-                            shares::check(&mut snapshot, record).await?,
-                        );
-                    }
+                    check_order(record, &history, report);
+                    report.add(
+                        Guarantee::Money,
+                        shares::check(&mut snapshot, record).await?,
+                    );
                     sold_cards.extend(cards::sold(record, &history));
                 }
                 Err(error) => {
@@ -136,7 +125,7 @@ async fn check_orders(
     }
 }
 
-fn check_order(record: &Record, history: &History, schema: Schema, report: &mut SaleReport) {
+fn check_order(record: &Record, history: &History, report: &mut SaleReport) {
     report.add(Guarantee::Order, price::check(record));
     report.add(Guarantee::Order, history::check_status(record));
     report.add(Guarantee::Order, history::check_steps(record));
@@ -144,11 +133,7 @@ fn check_order(record: &Record, history: &History, schema: Schema, report: &mut 
     report.add(Guarantee::Money, refunds::check(record, history));
     report.add(Guarantee::Restocks, history::check_restocks(record));
     report.add(Guarantee::Limits, keys::check(record, history));
-    if schema.has_bills {
-        report.add(Guarantee::Money, payment::check_bill(record));
-        report.add(Guarantee::Money, payment::check_balance(record));
-    }
-    if schema.has_documents {
-        report.add(Guarantee::Money, documents::check(record));
-    }
+    report.add(Guarantee::Money, payment::check_bill(record));
+    report.add(Guarantee::Money, payment::check_balance(record));
+    report.add(Guarantee::Money, documents::check(record));
 }

@@ -113,7 +113,7 @@ pub fn bounded_staleness(shop: &[ShopLine], bound_ns: u64, faults: &[Fault]) -> 
 }
 
 /// How much too early the time of a change before this look can be. While the leader's clock is
-/// behind, the log's clock runs slowly, or stands still in an earlier release.
+/// behind, the log's clock runs slowly or stands still.
 fn early_ns(look: &Look, faults: &[Fault]) -> u64 {
     let stood_still = faults
         .iter()

@@ -14,9 +14,10 @@ use serde_json::json;
 
 use super::{ABORTED, INCONCLUSIVE, Output, VIOLATION};
 use crate::{
-    check::{CONSERVATION, Outcome, SAFETY, Verdict},
+    check::{CONSERVATION, Outcome, Verdict},
     experiment::parse,
     history::{read_operations, read_shop},
+    legacy,
     prove::{Evidence, Expected, prove},
     report::{diff, downtime, incomparable, sentences, verdict, word},
     run::{Grade, Run},
@@ -108,13 +109,7 @@ fn recheck(run: &mut Run, path: &Path) -> anyhow::Result<()> {
     for waiver in &mut run.waived {
         waiver.verdict = newer(waiver.verdict.clone(), &again);
     }
-    // Earlier releases judged only what an experiment listed.
-    for check in SAFETY {
-        let verdict = newer(Verdict::skipped(check, ""), &again);
-        if run.verdict(check).is_none() && verdict.outcome != Outcome::Skipped {
-            run.checks.push(verdict);
-        }
-    }
+    legacy::add_safety_checks(run, |check| newer(Verdict::skipped(check, ""), &again));
     run.limit_claims();
     Ok(())
 }

@@ -52,7 +52,7 @@ pub struct Checkout {
     /// key is a round.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub round: Option<u32>,
-    /// `None` if the shopper did not get as far as confirming, and in histories of older versions.
+    /// `None` if the shopper did not get as far as confirming, and in older histories.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub confirmed: Option<Box<Confirmed>>,
 }

@@ -78,7 +78,7 @@ pub fn sentences(run: &Run) -> Vec<String> {
         _ => "Whether an acknowledged operation is lost is unknown.".to_owned(),
     });
     let waived = run.waived.iter().map(|of| of.verdict.check.as_str());
-    // Earlier releases judged only what an experiment listed.
+    // An older `run.json` has only the checks that its experiment listed.
     let missing = SAFETY.into_iter().filter(|of| run.verdict(of).is_none());
     for (what, checks) in [("Waived", list(waived)), ("Not checked", list(missing))] {
         if !checks.is_empty() {

@@ -273,7 +273,6 @@ async fn open_shop(
         "the topology has no edge, so shoppers cannot connect"
     );
     let http = edge_client().pool_max_idle_per_host(MOST_VISITS).build()?;
-    // A shop of an older version knows neither links nor assistants.
     let assistant = Assistant::admit(topology).await.inspect_err(|error| {
         eprintln!("No shopper comes through a link or an assistant: {error:#}");
     });

@@ -9,7 +9,7 @@ use std::{fmt, time::Duration};
 use anyhow::Context;
 use deploy_api::{Process, ProcessKind, Topology};
 use futures_util::future::join_all;
-use reqwest::{Client, StatusCode};
+use reqwest::Client;
 use serde::Serialize;
 use serde_json::Value;
 use tokio::{
@@ -209,10 +209,6 @@ async fn health(http: &Client, edge: &Process) -> anyhow::Result<String> {
         .timeout(TIMEOUT)
         .send()
         .await?;
-    // An earlier release.
-    if response.status() == StatusCode::NOT_FOUND {
-        return Ok("sells".to_owned());
-    }
     let health: Value = response.json().await?;
     Ok(health["status"].as_str().unwrap_or_default().to_owned())
 }

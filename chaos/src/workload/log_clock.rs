@@ -22,7 +22,7 @@ struct Reading {
     applied_ms: u64,
 }
 
-/// In the order of their times. An earlier release gives none.
+/// In the order of their times. Empty if the leader does not tell its clock.
 pub(super) struct Readings(Vec<Reading>);
 
 impl Readings {

@@ -23,25 +23,25 @@ use test_support::{database, free_address, single_node};
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
+use crate::money::migrate;
+
 /// More than the audit lists one by one.
 const ORDERS: u32 = 10_500;
 const BATCH: usize = 1_000;
 
-/// The columns of `orders` that an audit reads.
-const TABLES: &str = "
-    create table shop_order (id uuid primary key, placed_at timestamptz not null);
-    create table order_item (order_id uuid not null, position integer not null, sku text not null, quantity bigint not null);
-    create index on order_item (order_id);
-    create table archived_units (sku text, units bigint);
-    insert into archived_units values ('OLD', 2)";
+const ARCHIVED: &str = "insert into archived_units values ('OLD', 2)";
 
 /// True if another session waits for the lock on the items.
 const IS_WAITING: &str =
     "select exists (select from pg_locks where relation = 'order_item'::regclass and not granted
     and database = (select oid from pg_database where datname = current_database()))";
 
-const RECORD: &str = "with placed as (insert into shop_order select id, now() from unnest($1::uuid[]) as new (id) returning id)
-    insert into order_item select id, 0, 'CUP', 1 from placed";
+const RECORD: &str = r#"
+    with placed as (
+        insert into shop_order (id, shopper_id, total_amount, currency, delivery_address, price, placed_at)
+        select id, gen_random_uuid(), 100, 'EUR', '{}', '{"quote": {"to_pay": 100}}', now() from unnest($1::uuid[]) as wanted (id)
+        returning id)
+    insert into order_item (order_id, position, sku, title, quantity, unit_amount) select id, 1, 'CUP', 'Cup', 1, 100 from placed"#;
 
 pub(crate) async fn start_inventory(data: &Path, stop: &CancellationToken) -> InventoryClient {
     start_with_clock(data, None, stop).await
@@ -123,7 +123,8 @@ async fn orders_that_are_recorded_during_an_audit_are_no_differences() {
     let inventory = start_inventory(&folder.path().join("node"), &stop).await;
     let url = database("audit").await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
-    sqlx::raw_sql(TABLES).execute(&mut sql).await.unwrap();
+    migrate(&mut sql).await;
+    sqlx::raw_sql(ARCHIVED).execute(&mut sql).await.unwrap();
     let ids = sell(&inventory, ORDERS).await;
 
     // This lock stops the audit after its snapshot of PostgreSQL, until every order but one is
@@ -178,7 +179,7 @@ async fn an_unrecorded_order_is_found_although_its_stamp_is_in_the_future() {
     let inventory = start_with_clock(&folder.path().join("node"), Some(clock.clone()), &stop).await;
     let url = database("audit").await;
     let mut sql = PgConnection::connect(&url).await.unwrap();
-    sqlx::raw_sql(TABLES).execute(&mut sql).await.unwrap();
+    migrate(&mut sql).await;
     let lost = sell(&inventory, 1).await[0];
     std::fs::write(&clock, "0").unwrap();
     let found = inventory
@@ -195,4 +196,14 @@ async fn an_unrecorded_order_is_found_although_its_stamp_is_in_the_future() {
         totals.unwrap().differences.into_iter().find(is_lost)
     })
     .await;
+}
+
+#[tokio::test]
+async fn a_database_without_the_tables_is_refused() {
+    let url = database("unmigrated").await;
+    let inventory = InventoryClient::new(vec![free_address().to_string()]);
+    let progress = ProgressBar::hidden();
+    let read = audit::read_stores(inventory, &url, Duration::ZERO, &progress);
+    let error = read.await.unwrap_err().to_string();
+    assert!(error.contains("upgrade the shop first"), "{error}");
 }

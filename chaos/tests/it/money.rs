@@ -48,12 +48,12 @@ const ERRORS: [(&str, &[&str]); 12] = [
     ),
 ];
 
-/// Runs the first `count` migrations of `orders`.
-pub(crate) async fn migrate(sql: &mut PgConnection, count: usize) {
+/// Runs the migrations of `orders`.
+pub(crate) async fn migrate(sql: &mut PgConnection) {
     let files = fs::read_dir(MIGRATIONS).unwrap();
     let mut files: Vec<_> = files.map(|file| file.unwrap().path()).collect();
     files.sort();
-    for file in files.into_iter().take(count) {
+    for file in files {
         let migration = AssertSqlSafe(fs::read_to_string(file).unwrap());
         sqlx::raw_sql(migration).execute(&mut *sql).await.unwrap();
     }
@@ -64,7 +64,7 @@ async fn each_check_of_the_money_finds_a_planted_error() {
     let mut sql = PgConnection::connect(&database("money").await)
         .await
         .unwrap();
-    migrate(&mut sql, usize::MAX).await;
+    migrate(&mut sql).await;
     sqlx::raw_sql(include_str!("money.sql"))
         .execute(&mut sql)
         .await

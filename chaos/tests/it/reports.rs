@@ -1,4 +1,4 @@
-//! `chaos report` on folders in the format of earlier releases.
+//! `chaos report` on stored run folders.
 
 use std::{fs, process::Command};
 

@@ -36,7 +36,7 @@ struct Card {
     currency: String,
     /// The inventory must have got its value by now.
     is_due: bool,
-    /// What its buyer got back. Releases did not store it.
+    /// What its buyer got back. It is 0 in older rows.
     refunded: i64,
     taken: i64,
     given_back: i64,
@@ -48,7 +48,7 @@ struct Card {
 async fn read(sql: &mut PgConnection, ids: &[String], grace_s: f64) -> sqlx::Result<Vec<Card>> {
     let cards = format!(
         "select id, counted.sku, amount, currency::text, is_active or created_at < now() - make_interval(secs => $2) as is_due, uses.*,
-             coalesce((to_jsonb(gift_card) ->> 'refunded')::bigint, 0) as refunded,
+             gift_card.refunded,
              coalesce((select units from archived_units where sku = counted.sku), 0) as archived
          from gift_card, lateral (select '{GIFT_CARD_PREFIX}' || id as sku, null::timestamptz as since) counted, {USES}
          where id = any($1)"

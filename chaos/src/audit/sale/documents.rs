@@ -42,7 +42,7 @@ pub(super) fn check(record: &Record) -> Vec<Violation> {
         return Vec::new();
     }
     let Some(due_at) = invoiced_at(record) else {
-        // The first release also issued invoices for unpaid orders, on request.
+        // An older unpaid order can have an invoice.
         return Vec::new();
     };
     let refunds = record.transitions.iter();

@@ -1,5 +1,5 @@
-//! The ids that `orders` derives instead of storing them. Released shops have these ids in the
-//! inventory, so the derivations never change.
+//! The ids that `orders` derives instead of storing them. The inventory stores them,
+//! so the derivations never change.
 
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::{Digest, Sha256};

@@ -8,10 +8,7 @@ use guarantees::money::check_payer;
 use sqlx::{Connection, PgConnection};
 use tokio::time::{Instant, sleep};
 
-use super::{
-    record::Schema,
-    report::{Guarantee, SaleReport},
-};
+use super::report::{Guarantee, SaleReport};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -35,9 +32,6 @@ pub(crate) async fn check_payers(
         return Ok(());
     };
     let mut sql = PgConnection::connect(orders).await?;
-    if !Schema::read(&mut sql).await?.has_hold_contacts {
-        return Ok(());
-    }
     let voided: Vec<(String, bool)> = sqlx::query_as(VOIDED).fetch_all(&mut sql).await?;
     if voided.is_empty() {
         return Ok(());

@@ -174,7 +174,7 @@ impl Comparison<'_> {
         stored.fetch_all(&mut *self.sql).await
     }
 
-    /// Earlier versions marked no payment.
+    /// Older payments have no mark.
     fn is_own(&self, payment: &ListedPayment) -> bool {
         let mark = payment.shop.as_ref();
         mark.is_none_or(|mark| self.own_marks.contains(mark))

@@ -15,7 +15,6 @@ use uuid::Uuid;
 
 use super::{
     ids,
-    record::Schema,
     report::{Guarantee, SaleReport},
 };
 use crate::audit::Inventory;
@@ -58,14 +57,10 @@ struct Done {
 pub(super) async fn check(
     sql: &mut PgConnection,
     inventory: Inventory<'_>,
-    schema: Schema,
     report: &mut SaleReport,
 ) -> anyhow::Result<()> {
-    let mut lost = BTreeSet::new();
-    if schema.has_losses {
-        let receipts = sqlx::query_scalar::<_, Uuid>(LOST).fetch_all(&mut *sql);
-        lost.extend(receipts.await.context("cannot read the lost restocks")?);
-    }
+    let lost = sqlx::query_scalar::<_, Uuid>(LOST).fetch_all(&mut *sql);
+    let lost = BTreeSet::from_iter(lost.await.context("cannot read the lost restocks")?);
     let mut rows = sqlx::query_as::<_, Done>(DONE).fetch(sql);
     let mut of_sku: Vec<Done> = Vec::new();
     let mut comparisons = FuturesOrdered::new();

@@ -32,9 +32,8 @@ const EFFECTS: &str = "
         case when done_at is null and last_error not like 'the payment provider has accepted%' then last_error end as error
     from order_effect where order_id = any($1) and version > 0";
 
-const PAYMENTS: &str =
-    "select order_id, state, amount, currency::text, coalesce((to_jsonb(payment) ->> 'refunded_at_provider')::bigint, 0) as refunded_at_provider
-    from payment where order_id = any($1)";
+const PAYMENTS: &str = "
+    select order_id, state, amount, currency::text, refunded_at_provider from payment where order_id = any($1)";
 
 const OUTDATED: &str = "select order_id from balance_due where order_id = any($1)";
 
@@ -64,33 +63,6 @@ const STORE_CREDIT: &str =
 const PROVIDING: &str =
     "select order_id from provision where order_id = any($1) and done_at is null";
 
-/// The tables that earlier releases lack. The audit also reads a shop that is not upgraded yet.
-#[derive(Clone, Copy, Debug, FromRow)]
-pub(super) struct Schema {
-    pub(super) has_bills: bool,
-    has_balances: bool,
-    pub(super) has_keys: bool,
-    pub(super) has_documents: bool,
-    pub(super) has_test_orders: bool,
-    pub(super) has_shop_provider: bool,
-    pub(super) has_hold_contacts: bool,
-    pub(super) has_losses: bool,
-    has_store_credit: bool,
-}
-
-impl Schema {
-    pub(super) async fn read(sql: &mut PgConnection) -> sqlx::Result<Self> {
-        let tables = sqlx::query_as(
-            "select to_regclass('awaited_payment') is not null as has_bills, to_regclass('licence_key') is not null as has_keys,
-                 to_regclass('seller_document') is not null as has_documents, to_regclass('balance_due') is not null as has_balances,
-                 to_regclass('test_booking') is not null as has_test_orders, to_regclass('shop_provider') is not null as has_shop_provider,
-                 to_regclass('hold_contact') is not null as has_hold_contacts, to_regclass('database_loss') is not null as has_losses,
-                 to_regclass('gift_card_by_credit_order') is not null as has_store_credit",
-        );
-        tables.fetch_one(sql).await
-    }
-}
-
 #[derive(Debug)]
 pub(super) struct Record {
     pub(super) order: Order,
@@ -105,7 +77,7 @@ pub(super) struct Record {
     pub(super) payment: Option<Payment>,
     /// What the order is listed with among those with a balance.
     pub(super) awaited: Option<i64>,
-    /// That list has orders of all payment methods, and no job is about to change this one's entry.
+    /// No job is about to change its entry in that list.
     pub(super) has_current_balance: bool,
     pub(super) documents: Vec<Document>,
     /// For each document that waits for its number: whether an attempt has failed.
@@ -213,7 +185,7 @@ pub(super) struct Change {
     pub(super) reverses: Option<i32>,
     /// Without it, cancelled and returned units are first those that were refunded before.
     pub(super) covers: Option<Covers>,
-    /// Releases up to `2eb37e8e` did not store it.
+    /// Absent in older rows.
     pub(super) breakdown: Option<Breakdown>,
     /// What the shopper gets in an exchange.
     replacement: Option<Replacement>,
@@ -331,7 +303,7 @@ pub(super) struct Payment {
 pub(super) struct Document {
     pub(super) kind: String,
     pub(super) version: i32,
-    /// `None` while a document of the first release has no content.
+    /// `None` until the backfill has given the document its content.
     pub(super) total: Option<i64>,
     pub(super) currency: Option<String>,
     /// The columns that sales reports add up agree with the content.
@@ -412,13 +384,10 @@ struct Rows<'a> {
 impl Rows<'_> {
     async fn of<T>(
         &mut self,
-        statement: Option<&'static str>,
+        statement: &'static str,
         parse: fn(&PgRow) -> sqlx::Result<T>,
     ) -> sqlx::Result<ByOrder<T>> {
         let mut found = ByOrder::new();
-        let Some(statement) = statement else {
-            return Ok(found);
-        };
         // A cached plan would not know which partitions have the ids.
         let query = sqlx::query(statement).persistent(false);
         let query = query.bind(&self.ids).bind(self.grace_s);
@@ -440,7 +409,6 @@ fn take<T>(rows: &mut ByOrder<T>, id: Uuid) -> Vec<T> {
 /// The next orders by id. `sql` must have a snapshot.
 pub(super) async fn batch(
     sql: &mut PgConnection,
-    schema: Schema,
     after: Option<Uuid>,
     grace_s: f64,
 ) -> sqlx::Result<Vec<(Uuid, serde_json::Result<Record>)>> {
@@ -449,30 +417,22 @@ pub(super) async fn batch(
     let orders = orders.fetch_all(&mut *sql).await?;
     let ids = orders.iter().map(|order| order.id).collect();
     let mut rows = Rows { sql, ids, grace_s };
-    let mut items = rows.of(Some(ITEMS), whole).await?;
-    let mut transitions = rows.of(Some(TRANSITIONS), whole::<Transition>).await?;
-    let mut effects = rows.of(Some(EFFECTS), whole::<Effect>).await?;
-    let mut payments = rows.of(Some(PAYMENTS), whole).await?;
-    let awaited = schema.has_bills.then_some(AWAITED);
-    let mut awaited = rows.of(awaited, |row| row.try_get(1)).await?;
-    let documents = schema.has_documents.then_some(DOCUMENTS);
-    let mut documents = rows.of(documents, whole).await?;
-    let queued = schema.has_documents.then_some(QUEUED);
-    let mut queued = rows.of(queued, |row| row.try_get(1)).await?;
-    let keys = schema.has_keys.then_some(KEYS);
+    let mut items = rows.of(ITEMS, whole).await?;
+    let mut transitions = rows.of(TRANSITIONS, whole::<Transition>).await?;
+    let mut effects = rows.of(EFFECTS, whole::<Effect>).await?;
+    let mut payments = rows.of(PAYMENTS, whole).await?;
+    let mut awaited = rows.of(AWAITED, |row| row.try_get(1)).await?;
+    let mut documents = rows.of(DOCUMENTS, whole).await?;
+    let mut queued = rows.of(QUEUED, |row| row.try_get(1)).await?;
     let mut keys = rows
-        .of(keys, |row| Ok((row.try_get(1)?, row.try_get(2)?)))
+        .of(KEYS, |row| Ok((row.try_get(1)?, row.try_get(2)?)))
         .await?;
-    let store_credit = schema.has_store_credit.then_some(STORE_CREDIT);
     let mut store_credit = rows
-        .of(store_credit, |row| Ok((row.try_get(1)?, row.try_get(2)?)))
+        .of(STORE_CREDIT, |row| Ok((row.try_get(1)?, row.try_get(2)?)))
         .await?;
-    let providing = schema.has_keys.then_some(PROVIDING);
-    let providing = rows.of(providing, |_| Ok(())).await?;
-    let outdated = schema.has_balances.then_some(OUTDATED);
-    let outdated = rows.of(outdated, |_| Ok(())).await?;
-    let tests = schema.has_test_orders.then_some(TESTS);
-    let tests = rows.of(tests, |_| Ok(())).await?;
+    let providing = rows.of(PROVIDING, |_| Ok(())).await?;
+    let outdated = rows.of(OUTDATED, |_| Ok(())).await?;
+    let tests = rows.of(TESTS, |_| Ok(())).await?;
     let mut record = |order: Order| -> serde_json::Result<Record> {
         let id = order.id;
         let Price { quote, redeemed } = serde_json::from_str(&order.price)?;
@@ -491,7 +451,7 @@ pub(super) async fn batch(
             effects: effects.collect::<Result<_, _>>()?,
             payment: take(&mut payments, id).pop(),
             awaited: take(&mut awaited, id).pop(),
-            has_current_balance: schema.has_balances && !outdated.contains_key(&id),
+            has_current_balance: !outdated.contains_key(&id),
             documents: take(&mut documents, id),
             queued: take(&mut queued, id),
             keys: take(&mut keys, id),

@@ -66,7 +66,7 @@ fn breakdowns(record: &Record) -> Option<String> {
 }
 
 /// No line gives back more than its price. With its last unit, it has given back all that staff did not
-/// retain, unless a release has refunded some of it.
+/// retain, unless a refund of the order has no breakdown.
 fn lines(record: &Record, history: &History) -> Option<String> {
     let mut changes = record.transitions.iter().map(|(_, change)| change);
     let has_all_rows = changes.all(|change| change.refund == 0 || change.breakdown.is_some());

@@ -5,10 +5,7 @@ use anyhow::Context;
 use guarantees::Violation;
 use sqlx::{AssertSqlSafe, PgConnection};
 
-use super::{
-    record::Schema,
-    report::{Guarantee, MAX_VIOLATIONS, SaleReport},
-};
+use super::report::{Guarantee, MAX_VIOLATIONS, SaleReport};
 
 const PAYMENTS: &str = "
     select order_id::text, format('a payment of %s %s is %s, but PostgreSQL has no such order', amount, currency, state)
@@ -32,42 +29,30 @@ const KEYS: &str = "
     from licence_key where order_id <> '00000000-0000-0000-0000-000000000000' and not exists (select from shop_order where id = order_id)
         and not exists (select from archive where order_id < first_id(before))";
 
-/// `orders resume` skips numbers. Earlier releases lack that column.
+/// `orders resume` skips numbers.
 const NUMBERS: &str = "
     select kind, format('the last number is %s, but %s documents exist, up to number %s', last, issued, highest)
     from document_number, lateral (select count(*) as issued, coalesce(max(number), 0) as highest
-                                   from document where kind = document_number.kind) sums,
-        coalesce((to_jsonb(document_number) ->> 'skipped')::bigint, 0) gap
-    where last <> issued + gap or highest not between last - gap and last";
+                                   from document where kind = document_number.kind) sums
+    where last <> issued + skipped or highest not between last - skipped and last";
 
 const NUMBERS_OF_SELLERS: &str = "
     select seller || ' ' || kind, format('the last number is %s, but %s documents exist, up to number %s', last, issued, highest)
     from seller_document_number counter, lateral (values ('invoice', last_invoice), ('credit_note', last_credit_note)) series (kind, last),
         lateral (select count(number) as issued, coalesce(max(number), 0) as highest
-                 from seller_document where seller = counter.seller and kind = series.kind) sums,
-        coalesce((to_jsonb(counter) ->> 'skipped')::bigint, 0) gap
-    where last <> issued + gap or highest not between last - gap and last";
+                 from seller_document where seller = counter.seller and kind = series.kind) sums
+    where last <> issued + skipped or highest not between last - skipped and last";
 
-pub(super) async fn check(
-    sql: &mut PgConnection,
-    schema: Schema,
-    report: &mut SaleReport,
-) -> anyhow::Result<()> {
+pub(super) async fn check(sql: &mut PgConnection, report: &mut SaleReport) -> anyhow::Result<()> {
     let money = Guarantee::Money;
-    let mut checks = vec![
+    let checks = [
         (money, "payment_without_order", PAYMENTS),
         (money, "effect_without_order", EFFECTS),
         (money, "document_gap", NUMBERS),
+        (money, "document_gap", NUMBERS_OF_SELLERS),
+        (money, "payment_missing", UNCHARGED),
+        (Guarantee::Limits, "licence_key_not_bought", KEYS),
     ];
-    if schema.has_documents {
-        checks.push((money, "document_gap", NUMBERS_OF_SELLERS));
-    }
-    if schema.has_shop_provider {
-        checks.push((money, "payment_missing", UNCHARGED));
-    }
-    if schema.has_keys {
-        checks.push((Guarantee::Limits, "licence_key_not_bought", KEYS));
-    }
     for (guarantee, kind, statement) in checks {
         let statement = AssertSqlSafe(format!("{statement} limit {MAX_VIOLATIONS}"));
         let rows = sqlx::query_as::<_, (String, String)>(statement).fetch_all(&mut *sql);
