@@ -172,7 +172,7 @@ services:
     environment:
       <<: [*catalog-wiring, *us, *common]
       ADVERTISE: catalog-us:8000
-      # Only a cache of PostgreSQL, but after a rollback, released catalogs find images nowhere else.
+      # A cache of PostgreSQL. It also has the images that no catalog has copied there yet.
       PICTURES: /pictures
     volumes: ["catalog-secrets:/secrets:ro", "catalog-us:/data", "pictures:/pictures"]
     networks: [us, backbone]

@@ -233,7 +233,7 @@ def guard_failures(resources: list[dict]) -> Iterator[str]:
         ("on an upgraded inventory, or one without a leader", 0, "true", False),
         ("on an older inventory", 4, "true", True),
         ("on an older inventory, while no other pod sells", 4, "false", False),
-        ("with an image that lacks the check", 2, "true", False),
+        ("if the check itself fails", 2, "true", False),
     ]
     for case, code, another_pod, waits in cases:
         stubs = f"waited=0; sleep() {{ waited=$((waited + $1)); }}; orders() {{ test $waited -ge 60 || return {code}; }}; timeout() {{ {another_pod}; }}"
@@ -270,7 +270,7 @@ def setting_failures(chart):
         yield from (f"{regions[0]}: {name} is not {value}" for name, value in OWN_SETTINGS.items() if first.get(name) != value)
         for other in others:
             yield from (f"{regions[0]}: the regions differ in {name}" for name in first | other if first.get(name) != other.get(name))
-    # Shops of earlier charts set the variables themselves.
+    # An operator may set the variables directly.
     earlier = {"services": {"orders": {"secrets": ["stripe"], "environment": {"PAYMENTS": "stripe"}}}}
     if shop_settings(render(chart, ["regions/all.yaml", "regions/us.yaml", earlier]))["orders PAYMENTS"] != "stripe":
         yield "the chart overrides the variables of `orders`"

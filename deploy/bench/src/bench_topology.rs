@@ -4,9 +4,8 @@ use std::path::PathBuf;
 
 use deploy::{Programs, Spec, Supervisor, TopologyDir, seed, target_directory};
 
-/// Name and pages of the shop in the format of the first release, which each version that
-/// `--compare` starts can read.
-const PROFILE: &str = include_str!("shop-820097d2.json");
+/// Name and pages of the shop. They stay fixed, so that the figures of all commits are comparable.
+const PROFILE: &str = include_str!("shop.json");
 
 /// Drop stops the topology, and deletes its data unless it is kept.
 pub(super) struct BenchTopology {

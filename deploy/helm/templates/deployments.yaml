@@ -53,9 +53,8 @@ spec:
               trap 'exit 1' TERM
               # Some network plugins open the way for a new pod only after seconds.
               until orders check-inventory --timeout 15s; do
-                # The image of an earlier release lacks the command, and exits with 2.
                 test $? -eq 4 || break
-                # With no other pod to sell, waiting would close the region. `orders` also sells on an older inventory.
+                # With no other pod to sell, waiting would close the region. The check can mistake a node that is down for an old one.
                 timeout 5 bash -c ': </dev/tcp/orders/8000' || break
                 sleep 5
               done

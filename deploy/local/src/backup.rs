@@ -33,7 +33,7 @@ pub(crate) const TIME: &str = "time";
 pub(crate) const SNAPSHOT: &str = "inventory";
 pub(crate) const PICTURES: &str = "pictures.tar";
 
-/// Has the id of the shop. Earlier releases write none.
+/// Has the id of the shop. Absent in older backups.
 pub(crate) const SHOP: &str = "shop";
 
 /// In the data of a restored shop, it has the id with which the shop continues its backups.

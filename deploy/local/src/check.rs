@@ -99,7 +99,7 @@ impl Check {
 
     /// Runs the tests. Tests of a running shop come first and share one topology. The topology
     /// stops before the other tests start, because it uses half a processor, and may have the port that
-    /// the inventory of a released shop needs.
+    /// the inventory of a stored shop needs.
     fn tests(&mut self, nightly: bool, partition: Option<&str>) -> anyhow::Result<()> {
         let partition = format!("--partition=hash:{}", partition.unwrap_or("1/1"));
         let runner: &[&str] = if installed("nextest") {

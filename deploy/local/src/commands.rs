@@ -161,8 +161,8 @@ impl Service {
 }
 
 impl Nodes<'_> {
-    /// Settings are variables, because `bench --compare` and the upgrade drill also start releases
-    /// that would refuse a newer flag.
+    /// Settings are variables, because `bench --compare` also starts other commits, which
+    /// would refuse a newer flag.
     fn service(&self, own: &Instance) -> anyhow::Result<Service> {
         let port = |port| self.network.instances.port(own, port);
         let program = wiring::program(own.kind);

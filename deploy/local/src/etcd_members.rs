@@ -116,7 +116,7 @@ impl EtcdMember {
         let is_own = |member: &Listed| {
             member.name == self.etcd.name || member.peer() == Some(self.etcd.peer)
         };
-        // etcd adds no member while one is down. Earlier releases kept those of removed regions.
+        // etcd adds no member while one is down. It can still list those of removed regions.
         let is_planned = |member: &Listed| {
             let mut planned = self.etcd.members.iter();
             planned.any(|(name, peer)| member.name == *name || member.peer() == Some(*peer))
@@ -126,7 +126,7 @@ impl EtcdMember {
         let Some(other) = members.iter().find(|member| !is_own(member)) else {
             bail!("etcd lists no other member");
         };
-        // A cluster of an earlier release has no proxy.
+        // A cluster that was founded without proxies stays so.
         let is_proxied = |peer| other.peer_urls[0].ends_with(&Etcd::proxied_host(peer));
         let proxy = self.proxy.filter(|_| other.peer().is_some_and(is_proxied));
         if !members.iter().any(is_own) {

@@ -212,6 +212,6 @@ pub(crate) fn claim(dir: &TopologyDir, settings: &Settings) -> anyhow::Result<()
         &dir.data_of(MARK),
         settings.path.as_os_str().as_encoded_bytes(),
     )?;
-    // Earlier releases do not know the mark.
+    // The data may come from a demo, whose live page offers faults.
     seed::never(dir)
 }

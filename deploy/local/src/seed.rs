@@ -36,7 +36,7 @@ const ROWS_REFUSED: i32 = 4;
 const SEEDED: &str = "seeded";
 const DEMO: &str = "demo";
 
-/// Every release has left this file in a demo.
+/// Every demo has this file.
 pub(crate) const DEMO_EXPORT: &str = "demo.csv";
 
 /// Size of the demo catalog.

@@ -4,27 +4,30 @@
 mod folders;
 mod rules;
 mod survey;
-mod var_tmp;
+mod upgrade;
 
 use std::{
     fs,
     path::{Path, PathBuf},
-    process::{Command, Stdio},
 };
 
 use anyhow::{Context, anyhow, bail, ensure};
 use deploy_api::installation::launcher;
 
-pub(crate) use folders::names_in;
+pub(crate) use folders::{IMAGES, names_in};
 pub(crate) use rules::{Fault, Found};
-pub(crate) use survey::{IMAGES, mark_created, mark_stores, survey};
+pub(crate) use survey::{mark_created, mark_stores, survey};
+pub(crate) use upgrade::var_tmp::leave_var_tmp;
 
 use crate::{
     postgres_data::wait_until_unused, secrets::Secrets, show::step, topology::Spec,
     topology_dir::TopologyDir,
 };
 use rules::{Misfit, SINGLE_SERVER};
-use survey::old_folder;
+use upgrade::{
+    shared_images,
+    var_tmp::{left_in_var_tmp, old_folder},
+};
 
 /// Exists while a restore is incomplete. Has the flag that the restore got, if any.
 pub(crate) const RESTORING: &str = "restoring";
@@ -144,7 +147,7 @@ pub(crate) fn explain(dir: &TopologyDir, fault: &Fault, is_real: bool) -> String
         ),
         Fault::TwoDatabases(one, other) => {
             let what = format!(
-                "the shop has two databases, {} and {}: an earlier version has opened an empty one beside the first, and both may have orders. Move the later one to another place, a replicated one with all its folders postgres-REGION, and keep it. See \"Two databases\" in docs/operate/data.md",
+                "the shop has two databases, {} and {}, and both may have orders. Move the later one to another place, a replicated one with all its folders postgres-REGION, and keep it. See \"Two databases\" in docs/operate/data.md",
                 created(one),
                 created(other)
             );
@@ -216,9 +219,6 @@ pub(crate) fn prepare(dir: &TopologyDir, spec: &Spec) -> anyhow::Result<Found> {
 }
 
 /// The folder with the images of a catalog. The first region has the one that backups save.
-///
-/// Earlier releases share that one, and have its images nowhere else. So the folder of another
-/// region begins with hard links to them.
 pub(crate) fn images_of(
     dir: &TopologyDir,
     catalog: &str,
@@ -229,43 +229,13 @@ pub(crate) fn images_of(
         return Ok(first);
     }
     let own = dir.data_of(catalog).join(IMAGES);
-    if !own.exists() && !names_in(&first)?.is_empty() {
-        let unfinished = own.with_extension("new");
-        fs::create_dir_all(&unfinished)?;
-        let copy = |how: &str| {
-            let mut cp = Command::new("cp");
-            cp.args(["--archive", "--remove-destination", how]);
-            let status = cp
-                .arg(first.join("."))
-                .arg(&unfinished)
-                .stderr(Stdio::null())
-                .status();
-            status.is_ok_and(|status| status.success())
-        };
-        // The images may have a disk of their own.
-        ensure!(
-            copy("--link") || copy("--reflink=auto"),
-            "cannot copy {} to {}; is the disk full?",
-            first.display(),
-            own.display()
-        );
-        fs::rename(unfinished, &own)?;
-    }
+    shared_images::link(&first, &own)?;
     Ok(own)
 }
 
 /// True for the folders of PostgreSQL, and of the etcd that knows its primary.
 pub(crate) fn is_of_postgres(name: &str) -> bool {
     (name.starts_with(SINGLE_SERVER) || name.starts_with("etcd-")) && !name.contains('.')
-}
-
-/// The folder in `/var/tmp`, if an earlier release has left one.
-pub(crate) fn left_in_var_tmp(dir: &TopologyDir) -> Option<PathBuf> {
-    Some(old_folder(dir).ok()??.path)
-}
-
-pub(crate) fn leave_var_tmp(dir: &TopologyDir) -> anyhow::Result<()> {
-    old_folder(dir)?.map_or(Ok(()), |old| old.move_in())
 }
 
 /// Moves what an interrupted command has left into a folder of its own. Somebody may have put

@@ -25,7 +25,7 @@ pub(super) struct Instances {
 }
 
 impl Instances {
-    /// `ports.json` has the names of the ports, so they stay as released.
+    /// `ports.json` has the names of the ports, so they never change.
     pub(super) fn plan(spec: &Spec, ports: &mut Ports) -> anyhow::Result<Self> {
         let mut planned = Self::default();
         let stores = spec.storefronts().len();

@@ -87,7 +87,7 @@ pub(super) fn versions(machine: &Machine) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// True if `one` is an earlier release than `other`.
+/// True if `one` is a lower version than `other`.
 pub(super) fn is_older(one: &str, other: &str) -> bool {
     let numbers =
         |version: &str| Vec::from_iter(version.split('.').map(|part| part.parse::<u64>().ok()));

@@ -4,6 +4,8 @@ use std::{fs, io, path::Path};
 
 use anyhow::Context;
 
+pub(crate) const IMAGES: &str = "pictures";
+
 /// The sorted names in a folder, which need not exist.
 pub(crate) fn names_in(folder: &Path) -> anyhow::Result<Vec<String>> {
     let name = |entry: io::Result<fs::DirEntry>| Ok(entry?.file_name().display().to_string());

@@ -14,7 +14,7 @@ pub(crate) struct Store {
     /// The name of its process.
     pub(crate) name: String,
     pub(crate) folder: PathBuf,
-    /// The id of its shop. Earlier releases and `inventoryctl` write none.
+    /// The id of its shop. Absent in older stores, and in those that `inventoryctl` writes.
     pub(crate) shop: Option<String>,
 }
 

@@ -11,22 +11,14 @@ use anyhow::Context;
 use inventory_api::IDENTITY_FILE;
 
 use super::{
-    folders::{exists, has_database, names_in, text_of},
+    folders::{IMAGES, exists, has_database, names_in, text_of},
     rules::{Found, SINGLE_SERVER, Store, node_of},
-    var_tmp::OldFolder,
+    upgrade::{unmarked, var_tmp::old_folder},
 };
 use crate::{node_ids::NodeIds, secrets::Secrets, topology_dir::TopologyDir};
 
 /// Has the id of the shop. It is in each store, and in the data directory once all stores exist.
 const MARK: &str = "shop-id";
-
-pub(crate) const IMAGES: &str = "pictures";
-
-pub(super) fn old_folder(dir: &TopologyDir) -> anyhow::Result<Option<OldFolder>> {
-    let data = dir.data_of("");
-    let secrets = Secrets::load(&data)?;
-    Ok(secrets.and_then(|secrets| OldFolder::find(&data, &secrets.topology_id)))
-}
 
 /// Changes nothing.
 pub(crate) fn survey(dir: &TopologyDir) -> anyhow::Result<Found> {
@@ -67,13 +59,9 @@ pub(crate) fn survey(dir: &TopologyDir) -> anyhow::Result<Found> {
     let has = |name: &str| names.iter().any(|found| found == name);
     let mut stores = servers.iter().chain(&nodes);
     let has_stores = stores.clone().next().is_some();
-    // Earlier releases write no mark. They assign the ports before they create a store, start a
-    // catalog once the databases exist, and write the environment after the first start.
     let is_created = has(MARK)
         || stores.any(|store| store.shop.is_some())
-        || has(IMAGES)
-        || names.iter().any(|name| name.starts_with("catalog-"))
-        || has_stores && (!has("ports.json") || dir.environment_file().exists());
+        || unmarked::is_created(dir, &names, has_stores);
     if !ids.founders.is_empty() && (is_created || !nodes.is_empty()) {
         regions = ids.regions().cloned().collect();
     }

@@ -6,7 +6,7 @@ use test_support::tools::{from_npm, from_pypi, succeed};
 
 const WORKSPACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
-/// Scripts of the first release, which stay as they are.
+/// These scripts are not linted.
 const OLDER: [&str; 12] = [
     "admin/assets/admin.js",
     "admin/assets/passkey.js",

@@ -142,7 +142,7 @@ async fn the_merchant_is_asked_before_an_old_file_overwrites_a_shipped_sku() {
 
     merchant.upload(file.replace("Vase", "Tall vase")).await;
     let page = merchant.apply().await;
-    // An import of the first release has only the sums.
+    // An older import has only the sums.
     let older = "update product_import set stock_by_location = null where seller = ''";
     sql(&merchant.running, "catalog", older);
     let (status, question) = merchant.set_stock(&page, false).await;

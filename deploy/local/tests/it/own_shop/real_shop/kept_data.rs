@@ -154,7 +154,7 @@ fn refuses_other_layouts(user: &User) {
     user.set(&[("TOPOLOGY", "ha")]);
     user.is_refused(2, "TOPOLOGY must have one PostgreSQL");
     user.set(&[("TOPOLOGY", "one-region")]);
-    // What an earlier release did with that setting.
+    // A second database, in the layout of that setting.
     let second = user.data("postgres-eu/data");
     fs::create_dir_all(&second).unwrap();
     fs::write(second.join("PG_VERSION"), "15\n").unwrap();

@@ -25,7 +25,7 @@ fn find(folder: &Path, arguments: &[&str]) -> String {
     String::from_utf8(output.unwrap().stdout).unwrap()
 }
 
-/// Earlier releases wrote no ids.
+/// Older stores have no ids.
 fn remove_ids(user: &User) {
     let names = [
         "(",

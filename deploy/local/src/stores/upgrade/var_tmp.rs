@@ -11,8 +11,13 @@ use std::{
 
 use anyhow::{Context, ensure};
 
-use super::folders::{has_database, names_in};
-use crate::{postgres_data::wait_until_unused, secrets::Secrets, show::step};
+use crate::{
+    postgres_data::wait_until_unused,
+    secrets::Secrets,
+    show::step,
+    stores::folders::{has_database, names_in},
+    topology_dir::TopologyDir,
+};
 
 /// A link to the secrets of the shop that used the folder last.
 const OWNER: &str = "secrets.json";
@@ -23,14 +28,28 @@ const COPY: &str = "moving-in";
 /// The extension that the original gets once its copy is complete and on disk.
 const COPIED: &str = "copied";
 
+pub(in crate::stores) fn old_folder(dir: &TopologyDir) -> anyhow::Result<Option<OldFolder>> {
+    let data = dir.data_of("");
+    let secrets = Secrets::load(&data)?;
+    Ok(secrets.and_then(|secrets| OldFolder::find(&data, &secrets.topology_id)))
+}
+
+pub(in crate::stores) fn left_in_var_tmp(dir: &TopologyDir) -> Option<PathBuf> {
+    Some(old_folder(dir).ok()??.path)
+}
+
+pub(crate) fn leave_var_tmp(dir: &TopologyDir) -> anyhow::Result<()> {
+    old_folder(dir)?.map_or(Ok(()), |old| old.move_in())
+}
+
 /// The folder of one shop in `/var/tmp`.
-pub(super) struct OldFolder {
-    pub(super) path: PathBuf,
+pub(in crate::stores) struct OldFolder {
+    path: PathBuf,
     data: PathBuf,
 }
 
 impl OldFolder {
-    pub(super) fn find(data: &Path, id: &str) -> Option<Self> {
+    fn find(data: &Path, id: &str) -> Option<Self> {
         let path = Path::new("/var/tmp").join(format!("storefront-{id}"));
         // Every user can create folders there.
         let is_roots = path.symlink_metadata().is_ok_and(|found| found.uid() == 0);
@@ -58,7 +77,7 @@ impl OldFolder {
     }
 
     /// Name and folder of each server that has not arrived yet.
-    pub(super) fn waiting(&self) -> anyhow::Result<Vec<(String, PathBuf)>> {
+    pub(in crate::stores) fn waiting(&self) -> anyhow::Result<Vec<(String, PathBuf)>> {
         let mut waiting = Vec::new();
         for server in self.servers()? {
             let paths = self.move_of(&server);
@@ -69,7 +88,7 @@ impl OldFolder {
     }
 
     /// Fails if the data directory is a copy, and the original still needs the folder.
-    pub(super) fn ensure_own(&self) -> anyhow::Result<()> {
+    pub(in crate::stores) fn ensure_own(&self) -> anyhow::Result<()> {
         let Ok(owner) = self.path.join(OWNER).canonicalize() else {
             return Ok(());
         };
@@ -85,7 +104,7 @@ impl OldFolder {
         Ok(())
     }
 
-    pub(super) fn move_in(&self) -> anyhow::Result<()> {
+    fn move_in(&self) -> anyhow::Result<()> {
         self.ensure_own()?;
         for server in self.servers()? {
             let paths = self.move_of(&server);
@@ -102,7 +121,7 @@ impl OldFolder {
         Ok(())
     }
 
-    pub(super) fn delete(&self) -> anyhow::Result<()> {
+    pub(in crate::stores) fn delete(&self) -> anyhow::Result<()> {
         if self.ensure_own().is_ok() {
             let failed = || format!("cannot delete {}", self.path.display());
             fs::remove_dir_all(&self.path).with_context(failed)?;
