@@ -1,19 +1,16 @@
 //! The checks: pure functions from recorded histories to verdicts.
 
+mod audited;
 mod balance;
 mod cart_changes;
 mod checkout_success;
 mod confirmations;
-mod conservation;
-mod difference;
 mod elections;
 mod event_feed;
 mod exactly_once;
 mod linearizable;
-mod merge;
 mod no_lost_ack;
 mod no_oversell;
-mod orders;
 mod recovered;
 mod recovery_phases;
 mod shelf;
@@ -21,20 +18,17 @@ mod sold_out;
 mod stale;
 
 pub use crate::verdict::{MOST_VIOLATIONS, Outcome, Verdict, Violation};
+pub(crate) use audited::audited;
 pub use balance::{CONSERVATION, balance};
 pub use cart_changes::{CART_CHANGES, cart_changes};
 pub(crate) use checkout_success::overall_checkout_success;
 pub use checkout_success::{CHECKOUT_SUCCESS, checkout_success};
 pub use confirmations::{AS_CONFIRMED, ONE_ORDER, as_confirmed, one_order};
-pub use conservation::{SkuTotals, StoreTotals, conservation};
-pub use difference::{Difference, Lines};
 pub(crate) use event_feed::{EVENT_FEED, Polled, PolledEvent, event_feed};
 pub use exactly_once::{EXACTLY_ONCE, exactly_once};
 pub use linearizable::{LINEARIZABLE, linearizable};
-pub use merge::{merge, runs};
 pub use no_lost_ack::{NO_LOST_ACK, no_lost_ack};
 pub use no_oversell::{NO_OVERSELL, no_oversell};
-pub use orders::{OrderRecord, ReservationSummary, compare, lines};
 pub(crate) use recovered::downtime;
 pub use recovered::{Observed, RECOVERED, RecoveryLimits, recovered};
 pub use shelf::{SHELF, shelf};

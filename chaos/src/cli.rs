@@ -17,7 +17,10 @@ use std::{path::PathBuf, process::ExitCode, sync::Arc};
 use clap::{Args, Parser, Subcommand, ValueEnum};
 use deploy_api::{Control, installation::site_of_machine, shops};
 
-use crate::{deployment::Deployment, site::Site};
+use crate::{
+    deployment::{Deployment, topology_file},
+    site::Site,
+};
 
 /// Break a storefront, practise failover, and prove that no unit was oversold and no order was lost
 ///
@@ -103,9 +106,9 @@ pub(crate) struct Where {
 
 impl Where {
     fn file(&self) -> PathBuf {
-        self.topology.clone().unwrap_or_else(|| {
-            crate::audit::topology_file(self.name.as_deref().unwrap_or("default"))
-        })
+        self.topology
+            .clone()
+            .unwrap_or_else(|| topology_file(self.name.as_deref().unwrap_or("default")))
     }
 }
 

@@ -2,9 +2,14 @@
 
 use std::{path::PathBuf, sync::Arc};
 
-use deploy_api::Topology;
+use deploy_api::{Topology, installation::folder_of_shop};
 
 use crate::site::Site;
+
+/// The file that describes a shop of the launcher.
+pub(crate) fn topology_file(name: &str) -> PathBuf {
+    folder_of_shop(name).join("topology.json")
+}
 
 #[derive(Clone, Debug)]
 pub enum Deployment {

@@ -1,7 +1,6 @@
 //! Puts load on a shop, injects faults, records what clients see, and checks that no unit was
 //! oversold and no order was lost.
 
-pub mod audit;
 pub mod check;
 mod claims;
 mod cli;

@@ -1,10 +1,12 @@
 //! Runs all checks on the records of a run.
 
+use audit::StoreTotals;
+
 use crate::{
     check::{
-        Observed, RecoveryLimits, StoreTotals, Verdict, as_confirmed, balance, bounded_staleness,
-        cart_changes, exactly_once, linearizable, no_lost_ack, no_oversell, one_order, recovered,
-        shelf, with_later_leaders,
+        Observed, RecoveryLimits, Verdict, as_confirmed, balance, bounded_staleness, cart_changes,
+        exactly_once, linearizable, no_lost_ack, no_oversell, one_order, recovered, shelf,
+        with_later_leaders,
     },
     experiment::{Experiment, Invariant},
     history::{Operation, ShopLine},

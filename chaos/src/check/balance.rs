@@ -3,7 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use super::conservation::{StoreTotals, conservation};
+use audit::{StoreTotals, conservation};
+
 use crate::{
     history::{FinalState, Op, Operation, Out},
     verdict::{Outcome, Verdict, Violation},

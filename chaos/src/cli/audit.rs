@@ -8,6 +8,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use audit::{Difference, Provider, SaleReport, StoreTotals, accepted};
 use clap::{Args, builder::NonEmptyStringValueParser};
 use comfy_table::Table;
 use deploy_api::{ProcessKind, Topology};
@@ -21,12 +22,7 @@ use storefront_tls::InventoryTlsArgs;
 use uuid::Uuid;
 
 use super::{Anywhere, Output, VIOLATION};
-use crate::{
-    audit::{self, Provider, SaleReport, accepted},
-    check::{Difference, StoreTotals},
-    experiment::time,
-    fault::primary,
-};
+use crate::{experiment::time, fault::primary};
 
 #[derive(Args)]
 pub(crate) struct AuditArgs {
@@ -150,7 +146,7 @@ impl From<&Violation> for Finding {
 
 /// Lists a fault once, although both comparisons may see it.
 fn findings(totals: &StoreTotals, sale: &SaleReport) -> Vec<Finding> {
-    let differences = crate::check::conservation(totals);
+    let differences = audit::conservation(totals);
     let repeated = differences.iter().filter_map(|found| match found {
         Difference::DifferentUnits { order, .. } | Difference::OrderWithoutItems { order } => {
             Some(("wrong_lines", order.to_string()))
@@ -243,7 +239,7 @@ async fn stores(
     let client = match tls.is_given() {
         true => InventoryClient::new(topology.http_of(ProcessKind::Inventory))
             .with_tls(tls.open()?.as_ref()),
-        false => audit::inventory(&topology)?,
+        false => topology.inventory()?,
     };
     let url = audit::orders_database(&topology)?.to_owned();
     Ok((client, url, Some(topology)))

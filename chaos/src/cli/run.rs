@@ -22,8 +22,7 @@ use super::{
     report::{exit_code, result, severity},
 };
 use crate::{
-    audit::topology_file,
-    deployment::Deployment,
+    deployment::{Deployment, topology_file},
     drill::{Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
     experiment::{Experiment, ExperimentError, MAX_SEED, parse, read},
     fault::Injector,

@@ -1,11 +1,12 @@
 //! Judges a run with all checks, and finds missing data. Pure.
 
+use audit::{SaleReport, StoreTotals};
+
 use super::orchestrator::Orchestrated;
 use crate::{
-    audit::{SaleReport, audited},
     check::{
-        BOUNDED_STALENESS, CONSERVATION, EVENT_FEED, Outcome, RECOVERED, SOLD_OUT, StoreTotals,
-        Verdict, Violation, checkout_success, downtime, overall_checkout_success, sold_out,
+        BOUNDED_STALENESS, CONSERVATION, EVENT_FEED, Outcome, RECOVERED, SOLD_OUT, Verdict,
+        Violation, audited, checkout_success, downtime, overall_checkout_success, sold_out,
     },
     experiment::{Experiment, Invariant},
     prove::{Evidence, Expected, prove},

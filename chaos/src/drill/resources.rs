@@ -12,7 +12,6 @@ use sqlx::{Connection, PgConnection};
 use tokio::time::{Instant, sleep, timeout};
 
 use crate::{
-    audit,
     check::{Outcome, Verdict, Violation},
     fault::Injector,
     shell::{self, Vars},

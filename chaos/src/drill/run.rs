@@ -18,7 +18,6 @@ use super::{
     step::{Event, Pace, StepRunner},
 };
 use crate::{
-    audit,
     check::{EVENT_FEED, Verdict},
     deployment::Deployment,
     experiment::{Experiment, Invariant, LONGEST_RUN},

@@ -8,6 +8,7 @@ use std::{
     time::{Duration, UNIX_EPOCH},
 };
 
+use audit::OWN_SKUS;
 use deploy_api::{ActiveFault, PROBLEMS_FILE, Process, ProcessFault, ProcessKind, Topology};
 use fault_proxy::{Condition, FaultView};
 use futures_util::future::join_all;
@@ -22,7 +23,7 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use crate::{audit::OWN_SKUS, fault::Injector, run::short_target, workload::leader};
+use crate::{fault::Injector, run::short_target, workload::leader};
 
 /// A silent process must not delay the next update, which is due after a second.
 const TIMEOUT: Duration = Duration::from_millis(900);

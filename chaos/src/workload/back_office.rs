@@ -27,7 +27,6 @@ use super::{
     test_products::{self, PRICE},
 };
 use crate::{
-    audit,
     fault::primary,
     history::{Request, ShopLine},
 };
@@ -79,7 +78,7 @@ impl BackOffice {
         Ok(Self {
             topology: topology.clone(),
             orders: Staff::of_each(topology, ProcessKind::Orders)?,
-            inventory: audit::inventory(topology)?,
+            inventory: topology.inventory()?,
             currency: test_products::currency(&catalog).await?,
             catalog,
             shipped: OrderQueue::default(),

@@ -7,6 +7,7 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
+use audit::OWN_SKUS;
 use deploy_api::{Process, ProcessKind, Topology};
 use futures_util::future::{join, join3, join5};
 use indicatif::ProgressBar;
@@ -40,7 +41,6 @@ use super::{
     watch,
 };
 use crate::{
-    audit::{self, OWN_SKUS},
     history::{Operation, ShopLine, Writer, Written, read_operations, read_shop},
     run::{LeaderTerm, Load, Replicas, Sample},
 };
@@ -239,7 +239,7 @@ async fn open_pool(
         .map(|n| Sku::parse(&format!("{OWN_SKUS}{run}-{n}")))
         .collect::<Result<Vec<Sku>, _>>()?;
     let (writer, written) = Writer::create(&plan.history)?;
-    let pool = ClientPool::new(audit::inventory(topology)?, skus, writer, CLIENTS);
+    let pool = ClientPool::new(topology.inventory()?, skus, writer, CLIENTS);
     for sku in &pool.skus {
         receive(
             &pool,
@@ -315,7 +315,7 @@ fn nodes(topology: &Topology) -> anyhow::Result<Vec<(String, String, InventoryCl
         Ok((
             process.name.clone(),
             process.http.clone(),
-            audit::inventory(&alone)?,
+            alone.inventory()?,
         ))
     };
     of.map(client).collect()

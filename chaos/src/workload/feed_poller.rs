@@ -13,10 +13,7 @@ use time::OffsetDateTime;
 use tokio::time::{Instant, sleep};
 
 use super::staff::Staff;
-use crate::{
-    audit,
-    check::{Outcome, Polled, PolledEvent, Verdict, event_feed},
-};
+use crate::check::{Outcome, Polled, PolledEvent, Verdict, event_feed};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 

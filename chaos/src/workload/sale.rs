@@ -12,7 +12,6 @@ use super::{
     catalogue::Offer,
     test_products::{self, Kind},
 };
-use crate::audit;
 
 #[derive(Debug)]
 pub struct Sale {
@@ -37,7 +36,7 @@ impl Sale {
         Ok(Self {
             offer,
             units,
-            client: audit::inventory(topology)?,
+            client: topology.inventory()?,
             open: AtomicBool::new(false),
         })
     }

@@ -22,7 +22,6 @@ use super::{
     codes, destination, seller,
     staff::{Staff, instances, send},
 };
-use crate::audit;
 
 /// Begins the handle. Only a product with this prefix and [`TITLE`] is ever deleted.
 pub(super) const PREFIX: &str = catalog_api::TEST_HANDLE_PREFIX;
@@ -93,7 +92,7 @@ fn sku_of(handle: &str, is_sellers: bool) -> anyhow::Result<Sku> {
 /// Creates a product of each kind, and waits until every catalog sells them.
 pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Result<Vec<Offer>> {
     let staff = Staff::of(topology, ProcessKind::Catalog)?;
-    let inventory = audit::inventory(topology)?;
+    let inventory = topology.inventory()?;
     let mut processes = topology.processes.iter();
     let node = processes.find(|process| process.kind == ProcessKind::Inventory);
     let region = &node.context("the topology has no inventory")?.region;
@@ -243,7 +242,7 @@ async fn delete_all(topology: &Topology) -> anyhow::Result<()> {
             skus.extend(sku_of(&item.handle, item.owner.is_some()).ok());
         }
     }
-    let inventory = audit::inventory(topology)?;
+    let inventory = topology.inventory()?;
     for sku in &skus {
         set_available(&inventory, sku, 0).await?;
     }

@@ -2,8 +2,5 @@
 
 #![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
 
-mod audit;
-mod money;
-mod old_shops;
 mod planted;
 mod reports;

@@ -37,7 +37,7 @@ fn names_in(source: &str) -> impl Iterator<Item = String> {
 fn a_planted_fault_raises_each_kind_of_violation() {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let mut kinds = BTreeSet::new();
-    for folder in ["guarantees/src", "src/audit/sale"] {
+    for folder in ["guarantees/src", "../audit/src/sale"] {
         for file in fs::read_dir(root.join(folder)).unwrap() {
             let source = fs::read_to_string(file.unwrap().path()).unwrap();
             kinds.extend(names_in(source.split("#[cfg(test)]").next().unwrap()));

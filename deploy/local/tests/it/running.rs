@@ -358,7 +358,7 @@ impl Running {
     /// The name of the inventory's leader.
     pub(crate) async fn leader(&self) -> String {
         let topology = self.topology();
-        let client = chaos::audit::inventory(&topology).unwrap();
+        let client = topology.inventory().unwrap();
         eventually("a leader", async || {
             let view = client
                 .cluster(&storefront_types::CallContext::background(Uuid::new_v4()))

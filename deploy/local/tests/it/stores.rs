@@ -2,7 +2,7 @@
 
 use std::process::Command;
 
-use chaos::{audit, check::conservation};
+use audit::conservation;
 use inventory_api::ReceiveRequest;
 use redis::AsyncCommands;
 use storefront_token::Verifier;
@@ -19,7 +19,7 @@ pub(crate) async fn receive(running: &Running, sku: &str, units: u32) {
 }
 
 pub(crate) async fn receive_at(running: &Running, sku: &str, location: &str, units: u32) {
-    let client = audit::inventory(&running.topology()).unwrap();
+    let client = running.topology().inventory().unwrap();
     let id = CommandId::new(Uuid::now_v7());
     let location = location.parse().unwrap();
     let request = ReceiveRequest {

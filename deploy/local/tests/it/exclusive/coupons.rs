@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use chaos::audit;
 use deploy_api::ProcessKind;
 use futures_util::StreamExt;
 use serde_json::{Value, json};

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use chaos::audit;
 use deploy_api::ProcessKind;
 use serde_json::json;
 use test_support::{Client, field, settle, until};

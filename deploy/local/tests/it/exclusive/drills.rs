@@ -6,7 +6,6 @@ use std::{
 };
 
 use chaos::{
-    audit,
     check::{Outcome, SHELF, shelf},
     history::ShopLine,
     run::Run,

@@ -6,10 +6,7 @@ use std::{
     time::Duration,
 };
 
-use chaos::{
-    audit,
-    workload::{CheckoutResult, Shopper},
-};
+use chaos::workload::{CheckoutResult, Shopper};
 use futures_util::StreamExt;
 use test_support::eventually;
 use uuid::Uuid;

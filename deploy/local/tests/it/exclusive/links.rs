@@ -26,7 +26,8 @@ use crate::{
 async fn view(topology: &Topology, node: &str) -> Option<ClusterView> {
     let mut alone = topology.clone();
     alone.processes.retain(|process| process.name == node);
-    let client = chaos::audit::inventory(&alone)
+    let client = alone
+        .inventory()
         .unwrap()
         .with_deadline(Duration::from_secs(1));
     client

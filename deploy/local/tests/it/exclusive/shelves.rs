@@ -124,7 +124,7 @@ impl<'a> Model<'a> {
             manager: hire(running, "manager").pages,
             catalogs,
             catalog_jobs,
-            inventory: chaos::audit::inventory(&topology).unwrap(),
+            inventory: topology.inventory().unwrap(),
             sku,
             shelves: Units::new(),
             orders: Vec::new(),

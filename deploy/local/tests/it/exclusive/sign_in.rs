@@ -1,6 +1,5 @@
 //! A session works without the service that issued it.
 
-use chaos::audit;
 use serde_json::json;
 use test_support::eventually;
 use uuid::Uuid;

@@ -3,10 +3,7 @@
 
 use std::{fs, path::Path, process::Command};
 
-use chaos::{
-    audit,
-    workload::{CheckoutResult, Shopper},
-};
+use chaos::workload::{CheckoutResult, Shopper};
 use deploy::Spec;
 use deploy_api::ProcessKind;
 use local_servers::postgres_client;

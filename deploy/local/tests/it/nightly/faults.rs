@@ -164,7 +164,7 @@ async fn faults_heal_even_if_the_tool_is_killed() {
 /// The names of the voters, according to the leader.
 async fn voters(running: &Running) -> Option<Vec<String>> {
     let topology = running.topology();
-    let client = chaos::audit::inventory(&topology).unwrap();
+    let client = topology.inventory().unwrap();
     let view = client
         .cluster(&CallContext::background(Uuid::new_v4()))
         .await

@@ -7,11 +7,8 @@ use std::{
     time::Duration,
 };
 
-use chaos::{
-    audit,
-    check::conservation,
-    workload::{CheckoutResult, Journeys, Shopper},
-};
+use audit::conservation;
+use chaos::workload::{CheckoutResult, Journeys, Shopper};
 use deploy::{Payments, Spec};
 use local_servers::ensure_replication_installed;
 use serde_json::Value;

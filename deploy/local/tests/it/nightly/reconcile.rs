@@ -2,11 +2,8 @@
 
 use std::path::Path;
 
-use chaos::{
-    audit,
-    check::conservation,
-    workload::{CheckoutResult, Shopper},
-};
+use audit::conservation;
+use chaos::workload::{CheckoutResult, Shopper};
 use deploy::Spec;
 use inventory_api::{LineRequest, Memo, PurchaseRequest};
 use serde_json::Value;
@@ -117,7 +114,7 @@ async fn an_operator_records_an_accepted_order() {
         locations: Vec::new(),
         may_split: true,
     };
-    let client = audit::inventory(&running.topology()).unwrap();
+    let client = running.topology().inventory().unwrap();
     let purchase = PurchaseRequest {
         id,
         lines: vec![line],

@@ -6,7 +6,7 @@ mod sales;
 
 use std::{convert::Infallible, process::Command, time::Duration};
 
-use chaos::audit::{DEFAULT_GRACE, read_sale};
+use audit::{DEFAULT_GRACE, read_sale};
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
 use futures_util::{StreamExt, stream};

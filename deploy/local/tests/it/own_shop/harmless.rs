@@ -6,7 +6,7 @@ use std::{
     time::Duration,
 };
 
-use chaos::audit::read_sale;
+use audit::read_sale;
 use deploy::Spec;
 use deploy_api::ProcessKind;
 use rustix::process::{Pid, Signal, kill_process};

@@ -22,7 +22,7 @@ use crate::{
 
 /// The first variant with stock.
 async fn in_stock(topology: &Topology) -> Stock {
-    let client = chaos::audit::inventory(topology).unwrap();
+    let client = topology.inventory().unwrap();
     let page = client
         .stock_page(&CallContext::background(Uuid::new_v4()), 100, None)
         .await

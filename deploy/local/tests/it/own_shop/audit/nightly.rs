@@ -5,10 +5,7 @@ mod mixed_orders;
 
 use std::{fs, process::Command, time::Duration};
 
-use chaos::{
-    audit::{read, read_sale},
-    check::conservation,
-};
+use audit::{conservation, read, read_sale};
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind::Orders;
 use futures_util::{StreamExt, stream};

@@ -10,7 +10,7 @@ use super::{
     report::{Guarantee, SaleReport},
     uses::{self, USES},
 };
-use crate::audit::Inventory;
+use crate::Inventory;
 
 #[derive(Debug, PartialEq, Eq, FromRow)]
 struct Coupon {

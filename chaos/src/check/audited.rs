@@ -1,7 +1,8 @@
 //! The verdicts on what the audit found in the stored orders and at the payment provider.
 
-use super::sale::{Guarantee, SaleReport};
-use crate::check::{LIMITS, MONEY, Outcome, RESTOCKS, Verdict, Violation};
+use audit::{Guarantee, SaleReport};
+
+use super::{LIMITS, MONEY, Outcome, RESTOCKS, Verdict, Violation};
 
 /// The error of `sale` says why the audit could not read the shop.
 pub(crate) fn audited(sale: Result<&SaleReport, &String>) -> [Verdict; 3] {

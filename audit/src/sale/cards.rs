@@ -18,7 +18,7 @@ use super::{
     report::{Guarantee, SaleReport},
     uses::{self, USES},
 };
-use crate::{audit::Inventory, check::SkuTotals};
+use crate::{Inventory, SkuTotals};
 
 /// Cards of one statement.
 const BATCH_SIZE: usize = 1_000;

@@ -33,15 +33,14 @@ use sqlx::{Connection, Executor, PgConnection};
 use uuid::Uuid;
 
 use self::{history::History, record::Record};
-use super::{Inventory, accepted};
-use crate::check::SkuTotals;
+use crate::{Inventory, SkuTotals, accepted};
 
-pub(crate) use payers::check_payers;
+pub use payers::check_payers;
 pub use provider::{DEFAULT_WINDOW, Provider};
 pub use report::{Guarantee, SaleReport};
 
 /// `stock` is a recent reading of all SKUs.
-pub(super) async fn check(
+pub(crate) async fn check(
     (inventory, stock): (Inventory<'_>, &BTreeMap<String, SkuTotals>),
     url: &str,
     provider: Option<&Provider>,

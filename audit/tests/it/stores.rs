@@ -5,10 +5,7 @@ use std::{
     time::Duration,
 };
 
-use chaos::{
-    audit,
-    check::{Difference, conservation},
-};
+use audit::{Difference, conservation};
 use clap::Parser;
 use indicatif::ProgressBar;
 use inventory_api::{

@@ -1,15 +1,18 @@
 //! Reads both stores of a topology and compares them, order by order. New orders may arrive during
 //! the audit, so it reads every order that looks wrong a second time.
 
-pub(crate) mod accepted;
+pub mod accepted;
+mod comparison;
+mod conservation;
+mod difference;
+mod merge;
 pub mod money;
 mod orders;
 mod reservations;
 mod restocks;
 mod sale;
-mod verdicts;
 
-use std::{collections::BTreeMap, path::PathBuf, pin::pin, time::Duration};
+use std::{collections::BTreeMap, pin::pin, time::Duration};
 
 use anyhow::{Context, ensure};
 use deploy_api::Topology;
@@ -22,13 +25,14 @@ use storefront_types::{CallContext, MAX_PAGE_LIMIT};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::check::{
-    Difference, OrderRecord, ReservationSummary, SkuTotals, StoreTotals, compare, merge,
+use crate::{
+    comparison::{OrderRecord, ReservationSummary, compare},
+    merge::merge,
 };
 
-pub(crate) use sale::check_payers;
-pub use sale::{DEFAULT_WINDOW, Guarantee, Provider, SaleReport};
-pub(crate) use verdicts::audited;
+pub use conservation::{SkuTotals, StoreTotals, conservation};
+pub use difference::{Difference, Lines};
+pub use sale::{DEFAULT_WINDOW, Guarantee, Provider, SaleReport, check_payers};
 
 /// Time limit for a call to the inventory, including all retries.
 const DEADLINE: Duration = Duration::from_secs(15);
@@ -50,19 +54,10 @@ const REREAD_BATCH: usize = 1_000;
 /// The progress bar moves after this many orders.
 const STEP: u64 = 1_000;
 
-/// The file that describes a shop of the launcher.
-pub fn topology_file(name: &str) -> PathBuf {
-    deploy_api::installation::folder_of_shop(name).join("topology.json")
-}
-
-pub fn inventory(topology: &Topology) -> anyhow::Result<InventoryClient> {
-    Ok(topology.inventory()?)
-}
-
 /// Reads the totals of both stores, and all differences.
 pub async fn read(topology: &Topology) -> anyhow::Result<StoreTotals> {
     read_stores(
-        inventory(topology)?,
+        topology.inventory()?,
         orders_database(topology)?,
         DEFAULT_GRACE,
         &ProgressBar::hidden(),
@@ -79,7 +74,7 @@ pub async fn read_sale(topology: &Topology, grace: Duration) -> anyhow::Result<S
     let url = orders_database(topology)?;
     let progress = ProgressBar::hidden();
     let mut report = read_sale_of(
-        inventory(topology)?,
+        topology.inventory()?,
         url,
         provider.as_ref(),
         grace,

@@ -7,7 +7,10 @@ use futures_util::{Stream, StreamExt, TryStreamExt};
 use sqlx::{AssertSqlSafe, Connection, Executor, PgConnection, Row, postgres::PgRow};
 use uuid::Uuid;
 
-use crate::check::{OrderRecord, lines, merge, runs};
+use crate::{
+    comparison::{OrderRecord, lines},
+    merge::{merge, runs},
+};
 
 const ORDERS: &str =
     "select id, (extract(epoch from placed_at) * 1000)::bigint from shop_order order by id";
@@ -28,13 +31,13 @@ const OF_IDS: &str = "
     from unnest($1::uuid[]) as wanted (id)";
 
 /// Two sessions with the same snapshot. They sort orders and items in parallel.
-pub(super) struct Snapshot {
+pub(crate) struct Snapshot {
     orders: PgConnection,
     items: PgConnection,
 }
 
 impl Snapshot {
-    pub(super) async fn open(url: &str) -> anyhow::Result<Self> {
+    pub(crate) async fn open(url: &str) -> anyhow::Result<Self> {
         let sessions = tokio::try_join!(PgConnection::connect(url), PgConnection::connect(url));
         let (mut orders, mut items) = sessions.context("cannot reach PostgreSQL")?;
         orders.execute(BEGIN).await?;
@@ -55,7 +58,7 @@ impl Snapshot {
     }
 
     /// Units of each SKU in the orders that `orders archive` has moved into files.
-    pub(super) async fn archived_units(&mut self) -> anyhow::Result<BTreeMap<String, u64>> {
+    pub(crate) async fn archived_units(&mut self) -> anyhow::Result<BTreeMap<String, u64>> {
         let archived = sqlx::query_as::<_, (String, i64)>("select sku, units from archived_units");
         let archived = archived
             .fetch_all(&mut self.orders)
@@ -69,7 +72,7 @@ impl Snapshot {
 
     /// Orders with their items, sorted by id, including orders without items and items without an
     /// order. PostgreSQL sends nothing before it has sorted everything.
-    pub(super) fn records(
+    pub(crate) fn records(
         &mut self,
     ) -> impl Stream<Item = anyhow::Result<OrderRecord>> + Send + '_ {
         let orders = sqlx::query_as::<_, (Uuid, i64)>(ORDERS).fetch(&mut self.orders);
@@ -105,7 +108,7 @@ fn placed(order: Option<(Uuid, i64)>, items: Option<(Uuid, Vec<(String, i64)>)>)
 }
 
 /// Reads the current state of these orders. Leaves out those that PostgreSQL does not have.
-pub(super) async fn of_ids(
+pub(crate) async fn of_ids(
     sql: &mut PgConnection,
     ids: &[Uuid],
 ) -> anyhow::Result<BTreeMap<Uuid, OrderRecord>> {

@@ -6,7 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inventory_api::ReservationState;
 
-use super::{Difference, OrderRecord, ReservationSummary};
+use crate::{
+    Difference,
+    comparison::{OrderRecord, ReservationSummary},
+};
 
 /// The inventory's totals for one SKU.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -53,12 +56,16 @@ pub struct StoreTotals {
 
 impl StoreTotals {
     /// Adds the units of one order.
-    pub fn add(&mut self, reservation: Option<&ReservationSummary>, record: Option<&OrderRecord>) {
+    pub(crate) fn add(
+        &mut self,
+        reservation: Option<&ReservationSummary>,
+        record: Option<&OrderRecord>,
+    ) {
         self.each(reservation, record, |sum, units| *sum += units);
     }
 
     /// Subtracts the units that `add` counted for an earlier state of the order.
-    pub fn remove(
+    pub(crate) fn remove(
         &mut self,
         reservation: Option<&ReservationSummary>,
         record: Option<&OrderRecord>,
@@ -178,7 +185,7 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::check::lines;
+    use crate::comparison::lines;
 
     fn totals() -> StoreTotals {
         let sku_totals = SkuTotals {

@@ -8,7 +8,7 @@ use anyhow::Context;
 use sqlx::{AssertSqlSafe, PgConnection};
 use uuid::Uuid;
 
-use crate::check::Difference;
+use crate::Difference;
 
 /// Limit for the differences of each kind.
 const MAX_DIFFERENCES: i64 = 1_000;

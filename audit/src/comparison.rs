@@ -4,7 +4,7 @@
 use inventory_api::ReservationState;
 use uuid::Uuid;
 
-use super::difference::{Difference, Lines};
+use crate::difference::{Difference, Lines};
 
 /// The inventory forgets a reservation this long after it was acknowledged, released or expired.
 const REMEMBERED_MS: u64 = 48 * 60 * 60 * 1_000;
@@ -14,25 +14,25 @@ const SKEW_MS: u64 = 5 * 60 * 1_000;
 
 /// A reservation in the inventory.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReservationSummary {
-    pub id: Uuid,
-    pub state: ReservationState,
-    pub lines: Lines,
-    pub confirmed_at_ms: Option<u64>,
-    pub expires_at_ms: Option<u64>,
+pub(crate) struct ReservationSummary {
+    pub(crate) id: Uuid,
+    pub(crate) state: ReservationState,
+    pub(crate) lines: Lines,
+    pub(crate) confirmed_at_ms: Option<u64>,
+    pub(crate) expires_at_ms: Option<u64>,
 }
 
 /// An order in PostgreSQL.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OrderRecord {
-    pub id: Uuid,
+pub(crate) struct OrderRecord {
+    pub(crate) id: Uuid,
     /// `None` if PostgreSQL has items without an order.
-    pub placed_at_ms: Option<u64>,
-    pub lines: Lines,
+    pub(crate) placed_at_ms: Option<u64>,
+    pub(crate) lines: Lines,
 }
 
 /// Sorts the lines by SKU, and adds up those with the same SKU.
-pub fn lines(of: impl IntoIterator<Item = (String, u64)>) -> Lines {
+pub(crate) fn lines(of: impl IntoIterator<Item = (String, u64)>) -> Lines {
     let mut lines: Lines = of.into_iter().collect();
     lines.sort_unstable();
     lines.dedup_by(|later, earlier| {
@@ -49,7 +49,7 @@ pub fn lines(of: impl IntoIterator<Item = (String, u64)>) -> Lines {
 ///
 /// `clock_ms` is the inventory's time. `grace_ms` is how long an accepted order may wait for
 /// PostgreSQL, and how late a hold may expire.
-pub fn compare(
+pub(crate) fn compare(
     reservation: Option<&ReservationSummary>,
     record: Option<&OrderRecord>,
     clock_ms: u64,

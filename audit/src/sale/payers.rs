@@ -22,7 +22,7 @@ const TOLD: &str =
 
 /// Needs a topology that names the database of `notifications`. A void has no timestamp, so the audit
 /// waits up to `grace` for a missing message.
-pub(crate) async fn check_payers(
+pub async fn check_payers(
     topology: &Topology,
     grace: Duration,
     report: &mut SaleReport,

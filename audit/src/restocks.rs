@@ -3,7 +3,7 @@
 use anyhow::Context;
 use sqlx::{PgConnection, Row};
 
-use crate::check::Difference;
+use crate::Difference;
 
 /// Limit for the differences of each kind.
 const MAX_DIFFERENCES: i64 = 1_000;
@@ -31,7 +31,7 @@ const TOO_MUCH: &str = "
     where back.units > coalesce(bought.units, 0)
     order by 1, 2 limit $1";
 
-pub(super) async fn differences(
+pub(crate) async fn differences(
     sql: &mut PgConnection,
     grace_ms: u64,
 ) -> anyhow::Result<Vec<Difference>> {

@@ -9,7 +9,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::report::{Guarantee, SaleReport};
-use crate::audit::{
+use crate::{
     Inventory,
     reservations::{log_time_ms, ms},
 };

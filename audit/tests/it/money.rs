@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use chaos::{audit::money, check::Difference};
+use audit::{Difference, money};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use test_support::database;
 

@@ -13,7 +13,7 @@ use super::{
     report::{Guarantee, SaleReport},
     uses,
 };
-use crate::audit::Inventory;
+use crate::Inventory;
 
 /// Free keys, those that cancelled orders are about to give back, and skipped ones that are still in stock.
 const UNSOLD: &str = "

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use guarantees::Violation;
 
-use crate::audit::accepted;
+use crate::accepted;
 
 /// Limit for the violations of each kind, so that one fault of many orders hides no other.
 pub(super) const MAX_VIOLATIONS: usize = 1_000;
@@ -45,7 +45,7 @@ impl SaleReport {
         own.map(|(_, violation)| violation)
     }
 
-    pub(crate) fn skip(&mut self, check: &'static str) {
+    pub fn skip(&mut self, check: &'static str) {
         self.skipped.push(check);
     }
 

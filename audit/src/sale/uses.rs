@@ -4,7 +4,7 @@ use anyhow::Context;
 use inventory_api::{Consistency, Stock};
 use storefront_types::Sku;
 
-use crate::audit::Inventory;
+use crate::Inventory;
 
 /// A lateral subquery `uses` for a row `counted` with the columns `sku` and `since`. `given_back` is
 /// what the orders owe, and `arrived` what the inventory has confirmed of it.

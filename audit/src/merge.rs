@@ -11,7 +11,7 @@ type Pairs<A, B> = (Option<A>, Option<B>);
 type Boxed<'a, T, E> = Peekable<BoxStream<'a, Result<T, E>>>;
 
 /// Joins two streams by key. It keeps only the next item of each stream in memory.
-pub fn merge<'a, A, B, K, E>(
+pub(crate) fn merge<'a, A, B, K, E>(
     left: impl Stream<Item = Result<A, E>> + Send + 'a,
     right: impl Stream<Item = Result<B, E>> + Send + 'a,
     left_key: impl Fn(&A) -> K + Send + Sync + 'a,
@@ -57,7 +57,7 @@ where
 }
 
 /// Groups consecutive items with the same key. It keeps only the current group in memory.
-pub fn runs<'a, K, T, E>(
+pub(crate) fn runs<'a, K, T, E>(
     items: impl Stream<Item = Result<(K, T), E>> + Send + 'a,
 ) -> impl Stream<Item = Result<(K, Vec<T>), E>> + Send + 'a
 where

@@ -17,7 +17,7 @@ use super::{
     ids,
     report::{Guarantee, SaleReport},
 };
-use crate::audit::Inventory;
+use crate::Inventory;
 
 /// The inventory shows at most this many movements of a SKU, so more restocks cannot be compared at once.
 const MAX_MOVEMENTS: usize = 100_000;

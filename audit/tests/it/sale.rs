@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use chaos::audit;
 use indicatif::ProgressBar;
 use inventory_api::{InventoryClient, ReceiveRequest};
 use sqlx::{Connection, PgConnection};
@@ -12,8 +11,8 @@ use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
 
 use crate::{
-    audit::{context, start_inventory},
     money::migrate,
+    stores::{context, start_inventory},
 };
 
 /// More orders than one batch has. The last one has a wrong total.
