@@ -3,10 +3,20 @@
 use std::fs;
 
 /// The broken promise as a test of the contract prints it, and its words in `CHANGELOG.md`.
-const REMOVALS: &[(&str, &str)] = &[(
-    "inventory-raft: POST /v1/replacements is gone",
-    "/v1/replacements",
-)];
+const REMOVALS: &[(&str, &str)] = &[
+    (
+        "inventory-raft: POST /v1/replacements is gone",
+        "/v1/replacements",
+    ),
+    (
+        r#"inventory-raft: POST /v1/batch.commands[].command does not know "replace""#,
+        "/v1/batch",
+    ),
+    (
+        "inventory-raft: POST /v1/batch.commands[].old is gone",
+        "/v1/batch",
+    ),
+];
 
 pub(super) fn is_intended(broken: &str) -> bool {
     REMOVALS.iter().any(|(promise, _)| *promise == broken)
