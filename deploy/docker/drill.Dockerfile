@@ -1,7 +1,7 @@
 # The tools with which drills break a shop in containers (docs/operate/sites.md).
 #
 #   docker build -t storefront-faults --target faults -f deploy/docker/drill.Dockerfile deploy/docker     for Compose
-#   docker build -t storefront-drill:0.1.0 --build-arg SHOP_IMAGE=storefront:0.1.0 -f deploy/docker/drill.Dockerfile deploy/docker
+#   docker build -t storefront-drill:0.5.0 --build-arg SHOP_IMAGE=storefront:0.5.0 -f deploy/docker/drill.Dockerfile deploy/docker
 ARG SHOP_IMAGE=storefront
 # kubectl supports clusters within one minor version of its own.
 ARG KUBECTL_IMAGE=registry.k8s.io/kubectl:v1.36.5

@@ -216,7 +216,7 @@ drills:
   # In each region. Lets drills add containers to its pods, which kill, pause and isolate them. A change restarts all pods
   allowFaults: false
   # For faults. Built from deploy/docker/drill.Dockerfile
-  image: storefront-drill:0.1.0
+  image: storefront-drill:0.5.0
   # The namespace of the CronJob. Default: this one
   namespace: ""
   # For regions in other clusters: a secret whose file `config` has a context with the name of each region

@@ -64,7 +64,7 @@ def first_order(shop: Shop) -> None:
 def policies(_shop: Shop) -> None:
     probe = "for to in edge/80 admin/8000 edge-admin/9000 orders/8000 catalog/8000 accounts/8000 redis/6379 postgres-rw/5432 inventory-0/7000; do"
     probe += " if (: </dev/tcp/$to) 2>/dev/null; then echo $to; fi; done"
-    shell("kubectl run stranger --image=storefront:0.1.0 -- sleep infinity; kubectl wait --for=condition=Ready pod/stranger --timeout=5m")
+    shell("kubectl run stranger --image=storefront:OLD -- sleep infinity; kubectl wait --for=condition=Ready pod/stranger --timeout=5m")
     reached = shell("kubectl exec -i stranger -- bash; kubectl delete pod stranger --now >/dev/null", probe).split()
     expect(reached == ["edge/80", "admin/8000"], f"a pod that does not belong to the shop reaches {reached}")
 
@@ -72,7 +72,7 @@ def policies(_shop: Shop) -> None:
 def upgrade(shop: Shop) -> None:
     with shop.load(may_fail=False):
         # The inventory, the services, their rollback, and the services again
-        for tag in ["0.1.0", "0.2.0", "0.1.0", "0.2.0"]:
+        for tag in ["OLD", "NEW", "OLD", "NEW"]:
             follow("upgrades", f"image.tag={tag}")
 
 

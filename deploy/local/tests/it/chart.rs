@@ -61,6 +61,26 @@ fn the_chart_sets_what_the_programs_read() {
     }
 }
 
+#[test]
+fn the_chart_and_its_images_have_the_version_of_the_programs() {
+    for (file, prefix) in [
+        ("Chart.yaml", "\nversion: "),
+        ("Chart.yaml", "\nappVersion: "),
+        ("values.yaml", "storefront-drill:"),
+        ("restore.yaml", "storefront:"),
+        ("../docker/drill.Dockerfile", "storefront-drill:"),
+        ("../docker/drill.Dockerfile", "storefront:"),
+        ("../../docs/operate/kubernetes.md", "storefront:"),
+    ] {
+        let text = fs::read_to_string(Path::new(CHART).join(file)).unwrap();
+        assert!(text.contains(prefix), "{file} has no {prefix:?}");
+        for rest in text.split(prefix).skip(1) {
+            let version = rest.split_whitespace().next().unwrap();
+            assert_eq!(version, env!("CARGO_PKG_VERSION"), "{file}");
+        }
+    }
+}
+
 mod nightly {
     use super::{CHART, Command, text};
 
