@@ -9,10 +9,28 @@ permissions: {contents: read}
 
 env:
   TEST_SEED: ${{ github.run_id }}
+  CLUSTER_MINUTES: 60
 
 jobs:
+  build:
+    runs-on: ubuntu-latest
+    container: rust:1.100-bookworm
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v7
+        with: {persist-credentials: false}
+      - uses: Swatinem/rust-cache@v2
+      - run: .ci/nightly build
+      - uses: actions/upload-artifact@v7
+        with:
+          name: optimized
+          path: |
+            target/release/storefront
+            target/release/deploy
+
   debian:
     name: ${{ matrix.job }}
+    needs: build
     runs-on: ubuntu-latest
     strategy:
       fail-fast: false
@@ -44,7 +62,19 @@ jobs:
         with: {micromamba-binary-path: /usr/local/bin/micromamba, init-shell: none}
       - uses: actions/setup-node@v6
         with: {node-version: 26}
-      - run: .ci/nightly ${{ matrix.job }}
+      - uses: actions/download-artifact@v8
+        with: {name: optimized, path: target/optimized}
+      - run: chmod +x target/optimized/*
+      # The binaries of the last release never change.
+      - if: matrix.job == 'speed'
+        uses: actions/cache@v6
+        with:
+          key: last-release-${{ hashFiles('deploy/contract/*/commands.json') }}
+          path: |
+            target/compare/*/release/*
+            !target/compare/*/release/build
+            !target/compare/*/release/deps
+      - run: OPTIMIZED=target/optimized .ci/nightly ${{ matrix.job }}
       - if: failure() || matrix.job == 'coverage'
         uses: actions/upload-artifact@v7
         with:
