@@ -31,6 +31,10 @@ const SHARED: &str = "shared::";
 const EXCLUSIVE: &str = "exclusive::";
 const OWN_SHOP: &str = "own_shop::";
 
+/// Only the name of a doctest has `(line`. With `--doc`, Cargo would ignore `doctest = false`, and start
+/// rustdoc for each library. With `--package`, it would choose other features, and compile again.
+const DOCTESTS: [&str; 5] = ["test", "--quiet", "--no-fail-fast", "--", "(line"];
+
 fn installed(tool: &str) -> bool {
     let mut command = cargo();
     command
@@ -238,7 +242,7 @@ pub(crate) fn run(nightly: bool, partition: Option<&str>) -> anyhow::Result<u8> 
                 .skipped
                 .push("licences and sources, because cargo-deny is not installed"),
         }
-        check.step("doctests", &["test", "--doc", "--no-fail-fast"])?;
+        check.step("doctests", &DOCTESTS)?;
         // Last, so that their summary is at the end of the output.
         check.tests(nightly, partition)?;
     }

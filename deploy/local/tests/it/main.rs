@@ -40,6 +40,7 @@ mod sign_in;
 mod site;
 mod staff;
 mod stores;
+mod targets;
 mod tour;
 mod two_tabs;
 mod usage;
