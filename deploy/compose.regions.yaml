@@ -48,7 +48,7 @@ x-common: &common
   OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
   OTEL_TRACES_SAMPLER_ARG: ${OTEL_TRACES_SAMPLER_ARG:-0.01}
 
-# Generated from deploy/local/src/wiring.rs: UPDATE_COMPOSE=1 cargo test -p deploy --lib wiring
+# Generated from deploy/local/src/config/wiring.rs: UPDATE_COMPOSE=1 cargo test -p deploy --lib wiring
 x-wiring:
   eu: &eu-wiring
     ACCOUNTS: accounts:8000,accounts-us:8000,accounts-ap:8000

@@ -1,5 +1,12 @@
 //! The command line.
 
+mod api_key;
+mod invite_owner;
+mod late;
+mod local_shop;
+pub(crate) mod tools;
+mod up;
+
 use std::{
     collections::BTreeSet,
     ffi::OsString,
@@ -17,25 +24,33 @@ use deploy_api::{
 };
 use lettre::Address;
 
-use crate::{
+use self::{
     api_key::ApiKey,
-    backup,
-    build::{self, Programs},
-    check, container_secrets, doctor,
-    init::Init,
     invite_owner::InviteOwner,
-    logs,
+    up::{Named, Up},
+};
+use crate::{
+    config::{
+        container_secrets, packaged,
+        settings::{Mistakes, Platform, Settings},
+        topology_dir::{TopologyDir, without_other_shop},
+    },
+    launcher::{
+        build::{self, Programs},
+        logs, process_names,
+        show::{self, Output, say},
+        stores,
+    },
     machines::{self, Apply, Machine},
-    package::Package,
-    packaged, payment_provider, process_names, real_shop,
-    region::{self, RegionArgs},
-    replace, restore,
-    resume::{self, Decision},
-    settings::{Mistakes, Platform, Settings},
-    show::{self, Output, say},
-    sqlx_prepare, stores,
-    topology_dir::{TopologyDir, without_other_shop},
-    up::{self, Named, Up},
+    operate::{
+        backup, doctor,
+        init::Init,
+        payment_provider, real_shop,
+        region::{self, RegionArgs},
+        replace, restore,
+        resume::{self, Decision},
+    },
+    xtask::{check, package::Package, sqlx_prepare},
 };
 
 /// Exit code after a mistake in the settings. systemd does not restart a shop that ends with it.

@@ -1,72 +1,22 @@
 //! The launcher `cargo deploy`: runs a whole shop as processes on this machine.
+//!
+//! Each module builds on those before it: `config`, `launcher`, `operate`, `machines`, `xtask`, `cli`.
 
-mod api_key;
-mod backup;
-mod build;
-mod cargo;
-mod certificates;
-mod check;
 mod cli;
-mod commands;
-mod container_secrets;
-mod control;
-mod database;
-mod demo_orders;
-mod detached;
-mod doctor;
-mod etcd_members;
-mod fault_leases;
-mod fault_points;
-mod hand_over;
-mod init;
-mod inventory_node;
-mod invite_owner;
-mod late;
-mod launch;
-mod links;
-mod live_page;
-mod local_shop;
-mod logs;
+mod config;
+mod launcher;
 mod machines;
-mod new_region;
-mod node_ids;
-mod own_program;
-mod package;
-mod packaged;
-mod parallel;
-mod payment_provider;
-mod postgres_data;
-mod postgres_roles;
-mod process_names;
-mod process_runner;
-mod quorum;
-mod real_shop;
-mod region;
-mod replace;
-mod restore;
-mod resume;
-mod scheduling;
-mod secrets;
-mod seed;
-mod settings;
-mod show;
-mod sqlx_prepare;
-mod stores;
-mod supervisor;
-mod tail;
-mod tools;
-mod topology;
-mod topology_dir;
-mod up;
-mod upkeep;
-mod wiring;
+mod operate;
+mod xtask;
 
-pub use build::Programs;
-pub use cli::{Cli, NEED_SOURCES, run};
+pub use cli::{
+    Cli, NEED_SOURCES, run,
+    tools::{TOOLS, continue_with_local_shop, run_tool},
+};
+pub use config::{
+    topology::{Payments, Spec, SpecError},
+    topology_dir::TopologyDir,
+};
 pub use deploy_api::installation::home as target_directory;
-pub use hand_over::hand_over_to_packaged_shop;
-pub use seed::seed;
-pub use supervisor::Supervisor;
-pub use tools::{TOOLS, continue_with_local_shop, run_tool};
-pub use topology::{Payments, Spec, SpecError};
-pub use topology_dir::TopologyDir;
+pub use launcher::{build::Programs, seed::seed, supervisor::Supervisor};
+pub use operate::hand_over::hand_over_to_packaged_shop;

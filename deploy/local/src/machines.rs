@@ -38,7 +38,10 @@ pub(crate) use health::print_status;
 pub(crate) use machine::Machine;
 pub(crate) use upkeep::{backup, run as upkeep};
 
-use crate::{packaged, real_shop, settings::Settings, topology_dir::TopologyDir};
+use crate::{
+    config::{packaged, settings::Settings, topology_dir::TopologyDir},
+    operate::real_shop,
+};
 use files::{Files, JoinFile};
 
 /// Prints what another machine needs to join, or to get the same settings.

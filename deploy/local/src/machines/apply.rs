@@ -26,12 +26,19 @@ use super::{
     tunnel::{self, Trial},
 };
 use crate::{
-    backup::{self, encryption},
-    build::Programs,
-    doctor, packaged, real_shop,
-    settings::{Platform, Settings},
-    show::{self, say, step},
-    topology::raft_timing,
+    config::{
+        packaged,
+        settings::{Platform, Settings},
+        topology::raft_timing,
+    },
+    launcher::{
+        build::Programs,
+        show::{self, say, step},
+    },
+    operate::{
+        backup::{self, encryption},
+        doctor, real_shop,
+    },
 };
 
 /// Between Europe and Asia. The first machine cannot measure the distance between the other two.

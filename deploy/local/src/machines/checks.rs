@@ -18,11 +18,12 @@ use super::{
     postgres, system,
 };
 use crate::{
-    own_program::own_program,
-    packaged,
-    settings::{Https, PublicAddress, Settings},
-    stores::names_in,
-    wiring::Port,
+    config::{
+        packaged,
+        settings::{Https, PublicAddress, Settings},
+        wiring::Port,
+    },
+    launcher::{own_program::own_program, stores::names_in},
 };
 
 const PROBE_TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -249,7 +250,7 @@ pub(super) struct Probes {
 
 /// A refused connection takes one round trip too.
 pub(super) fn probe(settings: &Settings) -> Probes {
-    let answers = crate::parallel::ask_all(&settings.machines, |machine| {
+    let answers = crate::launcher::parallel::ask_all(&settings.machines, |machine| {
         let address = SocketAddr::new(machine.address, settings.shop.port);
         let once = |_| {
             let began = Instant::now();

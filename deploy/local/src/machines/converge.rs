@@ -31,8 +31,9 @@ use super::{
     upkeep,
 };
 use crate::{
-    backup::INVENTORYCTL, build::Programs, packaged, region::Shop, restore, settings::Settings,
-    show::step, stores::names_in, topology_dir::remove, wiring::Port,
+    config::{packaged, settings::Settings, topology_dir::remove, wiring::Port},
+    launcher::{build::Programs, show::step, stores::names_in},
+    operate::{backup::INVENTORYCTL, region::Shop, restore},
 };
 
 /// A service may have to migrate its database from another continent.

@@ -11,7 +11,7 @@ use super::{
     shared::CA_FILES,
     system::{self, Reader},
 };
-use crate::{secrets::TokenKeys, topology_dir::remove};
+use crate::config::{secrets::TokenKeys, topology_dir::remove};
 
 /// Renews the certificates that expire soon. Services reload them.
 pub(super) fn write(machine: &Machine) -> anyhow::Result<()> {

@@ -17,11 +17,15 @@ use super::{
     tunnel,
 };
 use crate::{
-    doctor::{self, Finding, Report, https, monitor},
-    parallel::ask_all,
-    region::Shop,
-    settings::Settings,
-    show::{certificate_problem, print_rows, say},
+    config::settings::Settings,
+    launcher::{
+        parallel::ask_all,
+        show::{certificate_problem, print_rows, say},
+    },
+    operate::{
+        doctor::{self, Finding, Report, https, monitor},
+        region::Shop,
+    },
 };
 
 const EDGE_LOG: &str = "journalctl -u storefront@storefront-edge";
@@ -47,7 +51,7 @@ pub(crate) fn run(machine: &Machine, send_to: Option<Address>) -> anyhow::Result
     report.add("failover", redundancy.map(survives));
     check_regularly(&mut report, machine, &settings);
     let regions = &machine.shared.regions;
-    let findings = crate::parallel::ask_all(regions, |region| {
+    let findings = crate::launcher::parallel::ask_all(regions, |region| {
         let address = [(region.address, settings.shop.port).into()];
         https::check_at(&settings.admin, &address, &settings.https, EDGE_LOG)?;
         https::check_at(&settings.shop, &address, &settings.https, EDGE_LOG)

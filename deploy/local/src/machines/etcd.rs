@@ -22,7 +22,7 @@ use super::{
     shared::{Region, Revision},
     system,
 };
-use crate::{show::step, wiring::Port};
+use crate::{config::wiring::Port, launcher::show::step};
 
 const REVISION: &str = "/storefront/revision";
 const LOCK: &str = "/storefront/lock";
@@ -84,7 +84,7 @@ impl Etcd {
             let etcd = Self(format!("--endpoints=http://{}", at(region)));
             etcd.revision().is_ok().then_some(etcd)
         };
-        let others = || crate::parallel::ask_all(&regions[1..], |region| usable(region));
+        let others = || crate::launcher::parallel::ask_all(&regions[1..], |region| usable(region));
         usable(regions[0]).or_else(|| others().into_iter().flatten().next())
     }
 

@@ -18,9 +18,11 @@ use super::{
     system::{self, Reader},
 };
 use crate::{
-    packaged,
-    settings::{Platform, Settings},
-    stores::names_in,
+    config::{
+        packaged,
+        settings::{Platform, Settings},
+    },
+    launcher::stores::names_in,
 };
 
 /// A theme with fonts has a few megabytes.

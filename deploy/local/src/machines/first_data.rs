@@ -18,16 +18,17 @@ use super::{
     system::{self, Reader},
 };
 use crate::{
-    backup::{self, INVENTORYCTL, SNAPSHOT, Source},
-    build::Programs,
-    node_ids::NodeIds,
-    real_shop, restore,
-    secrets::TokenKeys,
-    settings::Backups,
-    show::step,
-    stores,
-    topology_dir::{TopologyDir, remove},
-    wiring::Port,
+    config::{
+        secrets::TokenKeys,
+        settings::Backups,
+        topology_dir::{TopologyDir, remove},
+        wiring::Port,
+    },
+    launcher::{build::Programs, node_ids::NodeIds, show::step, stores},
+    operate::{
+        backup::{self, INVENTORYCTL, SNAPSHOT, Source},
+        real_shop, restore,
+    },
 };
 
 /// In the folder of the packaged shop, once its data is stale.

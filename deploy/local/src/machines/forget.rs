@@ -14,8 +14,8 @@ use super::{
     unit::File,
 };
 use crate::{
-    region::{self, RegionArgs},
-    show::{say, step},
+    launcher::show::{say, step},
+    operate::region::{self, RegionArgs},
 };
 
 /// etcd changes its members only when the others have been connected for some seconds.

@@ -12,10 +12,12 @@ use serde_json::json;
 
 use super::{etcd::Etcd, machine::Machine, postgres, shared::Region};
 use crate::{
-    postgres_roles,
-    region::Shop,
-    show::{self, Output, print_rows, say},
-    wiring::Port,
+    config::wiring::Port,
+    launcher::{
+        postgres_roles,
+        show::{self, Output, print_rows, say},
+    },
+    operate::region::Shop,
 };
 
 const CONNECT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -43,7 +45,7 @@ pub(super) fn is_ready(region: &Region, kind: ProcessKind) -> anyhow::Result<()>
 
 /// Each process, and why it is not ready.
 pub(super) fn processes(machine: &Machine) -> Vec<(Process, Option<String>)> {
-    crate::parallel::ask_all(&machine.topology().processes, |process| {
+    crate::launcher::parallel::ask_all(&machine.topology().processes, |process| {
         let region = machine.shared.region(&process.region);
         let ready = region.and_then(|region| is_ready(region, process.kind));
         let reason = ready.err().map(|error| error.to_string());

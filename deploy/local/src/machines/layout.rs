@@ -7,7 +7,7 @@ use std::{
 
 use deploy_api::{ProcessKind, installation::FOLDER_OF_MACHINE};
 
-use crate::wiring::{self, Port};
+use crate::config::wiring::{self, Port};
 
 /// What the operator edits. The join file carries all of it.
 pub(super) const SETTINGS_FOLDER: &str = "/etc/storefront";

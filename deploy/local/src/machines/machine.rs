@@ -18,7 +18,7 @@ use super::{
     shared::{FORMAT, Region, Revision, Shared, WireguardKey},
     system::{self, Reader},
 };
-use crate::{
+use crate::config::{
     packaged,
     secrets::{DATABASES, TokenKeys, read_json},
     settings::{Platform, Settings},

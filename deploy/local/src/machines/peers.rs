@@ -16,7 +16,7 @@ use super::{
     shared::{Region, Revision},
     system, tunnel,
 };
-use crate::{region::Shop, wiring::Port};
+use crate::{config::wiring::Port, operate::region::Shop};
 
 /// WireGuard repeats a lost handshake after 5 s, and etcd may need an election.
 const CONNECT_LIMIT: Duration = Duration::from_secs(14);

@@ -16,7 +16,11 @@ use super::{
     shared::{REPLICATOR, Region, SUPERUSER},
     system,
 };
-use crate::{database::databases_script, doctor, secrets::DATABASES, wiring::Port};
+use crate::{
+    config::{secrets::DATABASES, wiring::Port},
+    launcher::database::databases_script,
+    operate::doctor,
+};
 
 /// A login takes several round trips between continents.
 const CONNECT_TIMEOUT_S: &str = "10";

@@ -13,7 +13,7 @@ use super::{
     system::Reader,
     unit::{self, File, Unit},
 };
-use crate::{packaged, topology::raft_timing, wiring::Port};
+use crate::config::{packaged, topology::raft_timing, wiring::Port};
 
 /// The folder below `/run` with PostgreSQL's socket. Only its user and root can enter it.
 pub(super) const SOCKET_FOLDER: &str = "storefront-postgres";

@@ -14,13 +14,15 @@ use super::{
     unit::{self, File, Unit},
 };
 use crate::{
-    commands::MAX_LAG_MS,
-    settings::{
-        Settings,
-        variables::{Host, PublicEdge, Variables},
+    config::{
+        settings::{
+            Settings,
+            variables::{Host, PublicEdge, Variables},
+        },
+        topology::raft_timing,
+        wiring::{self, Instance, Network, Port, Wiring},
     },
-    topology::raft_timing,
-    wiring::{self, Instance, Network, Port, Wiring},
+    launcher::commands::MAX_LAG_MS,
 };
 
 const INVENTORY_TLS: [&str; 3] = [
@@ -214,7 +216,7 @@ mod tests {
     use std::path::Path;
 
     use super::{super::machine::tests::machine_in, *};
-    use crate::settings::Platform;
+    use crate::config::settings::Platform;
 
     const SETTINGS: &str = "SHOP_NAME='The \"Bean\" \\ Co'\nSHOP_URL=https://shop.example\nADMIN_URL=https://admin.shop.example\n\
         HTTPS=acme\nSMTP_URL=smtps://mail.example\nMAIL_FROM=a@shop.example\nPAYMENTS=none\nBACKUP_DIR=/b\n";

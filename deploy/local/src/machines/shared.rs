@@ -13,7 +13,7 @@ use dev_ca::DevCa;
 use serde::{Deserialize, Serialize};
 
 use super::{layout, system};
-use crate::{
+use crate::config::{
     secrets::{DATABASES, TokenKeys, fresh},
     settings::PublicAddress,
     wiring::Port,

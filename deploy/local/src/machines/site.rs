@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use super::{
     files::PROMETHEUS_TARGETS, layout, machine::Machine, shared::Region, system::Reader, unit::File,
 };
-use crate::{settings::Settings, topology_dir::environment, wiring::Port};
+use crate::config::{settings::Settings, topology_dir::environment, wiring::Port};
 
 fn process(machine: &Machine, region: &Region, kind: ProcessKind) -> Value {
     let others = machine.shared.regions.iter().filter(|at| *at != region);

@@ -13,7 +13,7 @@ use std::{
 use anyhow::{Context, ensure};
 use ring::digest;
 
-use crate::{backup, packaged, show::step};
+use crate::{config::packaged, launcher::show::step, operate::backup};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 

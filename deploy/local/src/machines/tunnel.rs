@@ -11,7 +11,7 @@ use super::{
     system::{self, Reader},
     unit::{File, Unit},
 };
-use crate::topology_dir::remove;
+use crate::config::topology_dir::remove;
 
 /// The routing table of root's connections, and the priority of its rule.
 const TABLE: u32 = 213;

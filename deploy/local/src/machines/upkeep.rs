@@ -14,11 +14,13 @@ use super::{
     unit::{File, Unit},
 };
 use crate::{
-    backup::{self, INVENTORYCTL, Source},
-    build::Programs,
-    doctor::monitor,
-    packaged, real_shop,
-    show::step,
+    config::packaged,
+    launcher::{build::Programs, show::step},
+    operate::{
+        backup::{self, INVENTORYCTL, Source},
+        doctor::monitor,
+        real_shop,
+    },
 };
 
 /// Debian's node exporter serves the metrics in this folder.

@@ -1,0 +1,31 @@
+//! Runs a topology as processes on this machine, and injects faults into them.
+
+pub(crate) mod build;
+pub(crate) mod cargo;
+pub(crate) mod certificates;
+pub(crate) mod commands;
+pub(crate) mod control;
+pub(crate) mod database;
+pub(crate) mod demo_orders;
+pub(crate) mod detached;
+pub(crate) mod etcd_members;
+pub(crate) mod fault_leases;
+pub(crate) mod fault_points;
+pub(crate) mod inventory_node;
+pub(crate) mod launch;
+pub(crate) mod links;
+pub(crate) mod live_page;
+pub(crate) mod logs;
+pub(crate) mod node_ids;
+pub(crate) mod own_program;
+pub(crate) mod parallel;
+pub(crate) mod postgres_data;
+pub(crate) mod postgres_roles;
+pub(crate) mod process_names;
+pub(crate) mod process_runner;
+pub(crate) mod quorum;
+pub(crate) mod scheduling;
+pub(crate) mod seed;
+pub(crate) mod show;
+pub(crate) mod stores;
+pub(crate) mod supervisor;
