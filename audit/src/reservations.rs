@@ -16,9 +16,9 @@ use crate::comparison::{ReservationSummary, lines};
 /// Pages in the queue. Four pages of 2,000 reservations need two megabytes.
 const MAX_QUEUED_PAGES: usize = 4;
 
-/// The time on the clock that stamps reservations, in milliseconds since 1970. If the leader does not
-/// tell it, this machine's clock stands in.
-pub(crate) async fn log_time_ms(
+/// The time on the clock that stamps reservations, in milliseconds since 1970. If the leader does
+/// not tell it, this machine's clock stands in.
+pub(super) async fn log_time_ms(
     client: &InventoryClient,
     context: &CallContext,
 ) -> anyhow::Result<u64> {
@@ -28,12 +28,12 @@ pub(crate) async fn log_time_ms(
     Ok(clock.map_or_else(|| ms(OffsetDateTime::now_utc()), |clock| clock.now_ms))
 }
 
-pub(crate) fn ms(at: OffsetDateTime) -> u64 {
+pub(super) fn ms(at: OffsetDateTime) -> u64 {
     u64::try_from(at.unix_timestamp_nanos() / 1_000_000).unwrap_or_default()
 }
 
 /// Sorted by id.
-pub(crate) fn reservations(
+pub(super) fn reservations(
     client: InventoryClient,
     context: CallContext,
 ) -> impl Stream<Item = anyhow::Result<ReservationSummary>> + Send {
@@ -70,7 +70,7 @@ pub(crate) fn reservations(
 }
 
 /// Reads the current state of one reservation.
-pub(crate) async fn reservation(
+pub(super) async fn reservation(
     client: &InventoryClient,
     context: &CallContext,
     id: Uuid,

@@ -105,17 +105,17 @@ async fn a_resent_form_leads_to_its_order() {
     let form = shopper.form();
     let order = shopper.buy();
     shopper.screen.reads("main", "Within 14 days");
-    // A released edge has only the amounts in the field `seen`.
-    let released = form
+    // The field `seen` may have only the amounts.
+    let bare = form
         .split('&')
         .map(|field| field.split("%7E").next().unwrap());
-    let released = Vec::from_iter(released).join("&");
+    let bare = Vec::from_iter(bare).join("&");
     assert_eq!(shopper.resend(&form).await, order);
     // That form names only the quote of the page's first payment method.
-    assert!(shopper.resend(&released).await.starts_with(&order));
+    assert!(shopper.resend(&bare).await.starts_with(&order));
     shopper.change_cart("add", "Red", 1).await;
     assert_eq!(shopper.resend(&form).await, order);
-    assert!(shopper.resend(&released).await.starts_with(&order));
+    assert!(shopper.resend(&bare).await.starts_with(&order));
     let too_late = format!("{order}?too-late");
     for (field, changed) in [
         ("line1=Rua+Augusta+1", "line1=Rua+Augusta+2"),
