@@ -16,6 +16,10 @@ const REMOVALS: &[(&str, &str)] = &[
         "inventory-raft: POST /v1/batch.commands[].old is gone",
         "/v1/batch",
     ),
+    (
+        "inventory-raft: POST /v1/batch.commands[].ttl_ms is gone",
+        "/v1/batch",
+    ),
 ];
 
 pub(super) fn is_intended(broken: &str) -> bool {
