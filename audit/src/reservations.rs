@@ -24,7 +24,7 @@ pub(super) async fn log_time_ms(
 ) -> anyhow::Result<u64> {
     let placement = client.placement(context).await;
     let placement = placement.context("cannot reach the inventory")?;
-    let clock = placement.and_then(|placement| placement.log_clock);
+    let clock = placement.log_clock;
     Ok(clock.map_or_else(|| ms(OffsetDateTime::now_utc()), |clock| clock.now_ms))
 }
 

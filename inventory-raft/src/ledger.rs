@@ -33,7 +33,7 @@ mod stored_outcome;
 mod stored_reservation;
 mod table;
 
-pub(crate) use command::{CHECKOUT_SET, KEEPING_SET, REPLACE_SET, SHELF_SET};
+pub(crate) use command::{CHECKOUT_SET, OLDEST_PEER_SET};
 pub use command::{COMMAND_SET, Checkout, Command, Entry, Intent, Line, LogTime, Setting};
 pub use few::{Few, Versions};
 pub use history::{Movement, RetainedVersions};

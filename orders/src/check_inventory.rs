@@ -25,12 +25,12 @@ pub(crate) async fn check_inventory(args: CheckInventoryArgs) -> anyhow::Result<
     let inventory = InventoryClient::new(args.inventory)
         .with_tls(args.inventory_tls.open()?.as_ref())
         .with_deadline(args.timeout);
-    match inventory.knows_checkouts(&background_context()).await {
-        Ok(true) => eprintln!("The inventory is ready for this version of `orders`."),
-        Ok(false) => {
+    match inventory.check_version(&background_context()).await {
+        Ok(()) => eprintln!("The inventory is ready for this version of `orders`."),
+        Err(ClientError::Outdated) => {
             eprintln!(
-                "Upgrade the inventory before `orders`: a node runs an earlier release, or is down. \
-                 Upgrade the nodes of all regions, one at a time, until `inventoryctl status` shows them healthy. \
+                "Upgrade the inventory before `orders`: a node is too old for this version, or is down. \
+                 If `inventoryctl status` shows all nodes, stop the shop in all regions, upgrade it, and start it again. \
                  See docs/operate/upgrades.md."
             );
             return Ok(ExitCode::from(INVENTORY_IS_OLDER));

@@ -26,7 +26,7 @@ pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     let witness = inventory.clone().with_witness();
     recall_position(&sql, &witness).await?;
     let placement = witness.placement(&context).await;
-    let placement = placement.context(NO_ANSWER)?.unwrap_or_default();
+    let placement = placement.context(NO_ANSWER)?;
     let is_behind = placement.is_behind || witness.lost_position().is_some();
     let is_behind = is_behind && placement.restored_at.is_none();
     if args.nothing_lost {

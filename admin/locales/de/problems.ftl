@@ -432,7 +432,6 @@ problem-new_location = { $location } wäre ein neuer Lagerort.
 problem-unlisted_location = { $location } wäre ein neuer Lagerort. Bekannt sind { $known }
 problem-insufficient_free_units = an diesem Lagerort sind nicht so viele Stück frei; geben Sie weniger an
 problem-too_few_units_at = { $location } hat nur { $free } freie Stück von { $sku }; wählen Sie einen anderen Lagerort, oder lagern Sie zuerst Ware dorthin um
-problem-inventory_not_upgraded = die Bestandsführung läuft mit einer früheren Version; schließen Sie das Upgrade ab und wiederholen Sie die Anfrage
 problem-one_count_required = senden Sie entweder `shelf` oder `on_hand`
 problem-shelf_not_settled = Bestellungen oder Stornierungen dieser SKU sind noch unterwegs, daher wurde nichts gezählt; wiederholen Sie die Anfrage gleich
 problem-committed_units_not_counted = { $units } verkaufte Stück von { $sku } liegen noch in { $location }, und `on_hand` enthält sie nicht. Wenn Sie das Regal gezählt haben, senden Sie die Zahl als `shelf`

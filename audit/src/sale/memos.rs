@@ -38,10 +38,7 @@ pub(super) async fn check(
     let until = log_time_ms(client, context).await?;
     loop {
         let page = client.kept_memos(context, OffsetDateTime::UNIX_EPOCH, cursor.as_deref());
-        let Some(page) = page.await.context("cannot reach the inventory")? else {
-            report.skip("the memos of orders: the inventory runs an earlier release");
-            return Ok(());
-        };
+        let page = page.await.context("cannot reach the inventory")?;
         let ids = Vec::from_iter(page.items.iter().map(|kept| kept.id.uuid()));
         let stored = sqlx::query_as::<_, (Uuid, String)>(STORED).persistent(false);
         for (id, stored) in stored.bind(ids).fetch_all(&mut *sql).await? {

@@ -5,11 +5,11 @@ use std::time::Duration;
 use async_trait::async_trait;
 use inventory_api::{
     Checkout, CheckoutDecision, CheckoutIntent, CheckoutLookup, CheckoutOutcome, ClientError,
-    Consistency, InAdvanceRequest, LineRequest, Memo, Outcome, OutcomeCode, Reservation,
-    ReservationLine, ReservationState, Stock, StockAt,
+    Consistency, LineRequest, Memo, Outcome, OutcomeCode, Reservation, ReservationLine,
+    ReservationState, ReserveRequest, Stock, StockAt,
 };
 use inventory_raft::ledger::{self, Intent, Inventory as Ledger, Line, LogTime};
-use orders_checkout::ports::{Command, Inventory};
+use orders_checkout::ports::Inventory;
 use storefront_types::{CallContext, OrderId, ReservationId, Sku};
 use uuid::Uuid;
 
@@ -50,7 +50,6 @@ fn apply_for(
         },
         (ledger::Command::Release { id }, _) => ("release", None, Some(*id)),
         (ledger::Command::Confirm { .. }, _) => ("confirm", None, None),
-        (ledger::Command::Replace { old, id, .. }, _) => ("replace", Some(*id), Some(*old)),
         _ => ("reserve", command.id().map(ReservationId::new), None),
     };
     let said = match decided.map(|decided| &decided.decision) {
@@ -208,32 +207,26 @@ impl Inventory for Connection<Ledger> {
         .await
     }
 
-    async fn send(&self, context: &CallContext, command: Command) -> Result<Outcome, ClientError> {
-        let command = match command {
-            Command::Purchase(request, preferred) => ledger::Command::Purchase {
-                id: request.id,
-                lines: lines(request.lines),
-                memo: request.memo.map(|memo| memo.0),
-            }
-            .preferring(&preferred),
-            Command::Reserve(request, preferred) => ledger::Command::Reserve {
-                id: request.id,
-                lines: lines(request.lines),
-                ttl_ms: request.ttl_ms,
-                memo: request.memo.map(|memo| memo.0),
-            }
-            .preferring(&preferred),
-            Command::Replace(request, preferred) => ledger::Command::Replace {
-                old: request.old,
-                id: request.id,
-                lines: lines(request.lines),
-                ttl_ms: request.ttl_ms,
-                memo: request.memo.map(|memo| memo.0),
-                preferred: preferred.to_vec(),
-            },
-            Command::Confirm(id) => ledger::Command::Confirm { id },
+    async fn reserve(
+        &self,
+        context: &CallContext,
+        request: ReserveRequest,
+    ) -> Result<Outcome, ClientError> {
+        let command = ledger::Command::Reserve {
+            id: request.id,
+            lines: lines(request.lines),
+            ttl_ms: request.ttl_ms,
+            memo: request.memo.map(|memo| memo.0),
         };
         self.command(context, command).await
+    }
+
+    async fn confirm(
+        &self,
+        context: &CallContext,
+        id: ReservationId,
+    ) -> Result<Outcome, ClientError> {
+        self.command(context, ledger::Command::Confirm { id }).await
     }
 
     async fn release(
@@ -244,21 +237,10 @@ impl Inventory for Connection<Ledger> {
         self.command(context, ledger::Command::Release { id }).await
     }
 
-    /// The merchant has no discounts for customers.
-    async fn send_after(
-        &self,
-        context: &CallContext,
-        _: &[InAdvanceRequest],
-        command: Command,
-    ) -> Result<Outcome, ClientError> {
-        self.send(context, command).await
-    }
-
     async fn reservations(
         &self,
         _: &CallContext,
         ids: &[ReservationId],
-        consistency: Consistency,
     ) -> Result<Vec<Reservation>, ClientError> {
         let ids = ids.to_vec();
         let known = move |ledger: &Ledger| {
@@ -266,7 +248,7 @@ impl Inventory for Connection<Ledger> {
                 .filter_map(|id| reservation(ledger, *id))
                 .collect()
         };
-        self.read(consistency, known).await
+        self.read(Consistency::Linearizable, known).await
     }
 
     async fn open_reservations(

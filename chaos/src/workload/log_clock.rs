@@ -36,7 +36,7 @@ impl Readings {
             let is_last = *ended.borrow();
             let call = meter.now();
             let placement = client.placement(&background_context()).await;
-            if let Some(clock) = placement.ok().flatten().and_then(|found| found.log_clock) {
+            if let Some(clock) = placement.ok().and_then(|found| found.log_clock) {
                 readings.push(Reading {
                     call,
                     ret: meter.now(),

@@ -14,7 +14,7 @@ pub const MAX_CART_HOLDS: usize = 8;
 /// A shopper's key has one name, and a second one after a sign-in.
 pub const MAX_CHECKOUT_NAMES: usize = 2;
 
-/// Nobody sells this SKU. Releases before command set 5 close a cart by reserving one unit of it.
+/// Nobody sells this SKU. A closed cart has the outcome of a reservation of one unit of it.
 pub const CLOSED_SKU: &str = "(closed)";
 
 /// The id that a cart uses after `id`. It keeps the time in the first 48 bits.
@@ -72,7 +72,7 @@ pub enum CheckoutIntent {
     Refuse,
     /// Keeps everybody from buying the cart for 48 hours.
     Close {
-        /// The caller's usual time of a hold. Earlier releases recognize a closed id by it.
+        /// The caller's usual time of a hold. It is part of the stored outcome of a closed id.
         ttl_ms: u64,
         /// Returns an open hold, instead of ending it.
         #[serde(default)]

@@ -6,14 +6,13 @@
 mod admin;
 mod call;
 mod checkouts;
-mod movements;
 mod open;
 mod recovery;
 mod stream_age;
 mod view;
 mod witness;
 
-use std::{collections::BTreeMap, sync::Arc, time::Duration};
+use std::{sync::Arc, time::Duration};
 
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, TryStreamExt};
@@ -22,16 +21,14 @@ use http_body_util::{BodyExt, Full};
 use storefront_tls::{
     Connector, ExpectedPeer, HttpClient, RequestError, Tls, TlsError, TlsPaths, keep_resolved,
 };
-use storefront_types::{
-    CallContext, LocationId, MAX_PAGE_LIMIT, Page, Problem, ProblemType, ReservationId, Sku,
-};
+use storefront_types::{CallContext, LocationId, Page, Problem, ProblemType, ReservationId, Sku};
 use tokio::time::timeout;
 
 use crate::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, ClusterView, Consistency,
-    ExtendRequest, LedgerPage, MoveRequest, Outcome, PurchaseRequest, ReceiveRequest,
-    ReplaceRequest, Reservation, ReservationState, ReserveRequest, ShelfStock, Shelves,
-    ShelvesRequest, Stock, StockChange, StockPage, paths, preference_header,
+    ExtendRequest, LedgerPage, MoveRequest, MovementsRequest, Outcome, PurchaseRequest,
+    ReceiveRequest, Reservation, ReservationState, ReserveRequest, Shelves, ShelvesRequest,
+    SkuMovement, Stock, StockChange, StockPage, paths, preference_header,
 };
 pub use admin::{AdminClient, AdminError};
 use stream_age::StreamAge;
@@ -56,6 +53,11 @@ pub enum ClientError {
     /// The inventory certainly did not execute the call, because the certificates are wrong.
     #[error("the inventory and this client do not trust each other: {reason}")]
     Untrusted { reason: String },
+    /// The inventory certainly did not execute the call. An operator must upgrade it.
+    #[error(
+        "an inventory node is too old for this version, or is down; upgrade all nodes, as docs/operate/upgrades.md describes"
+    )]
+    Outdated,
     /// The inventory may have executed the call. Repeat it with the same id.
     #[error("the outcome is still unknown after {waited:?}")]
     OutcomeUnknown { waited: Duration },
@@ -75,11 +77,6 @@ pub struct InventoryClient {
 }
 
 type Called<T> = Result<T, ClientError>;
-
-fn lookup_path(ids: &[ReservationId]) -> String {
-    let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
-    format!("{}?ids={}", paths::RESERVATION_LOOKUP, ids.join(","))
-}
 
 impl InventoryClient {
     /// A client without TLS. `addresses` needs at least one `host:port`.
@@ -141,15 +138,6 @@ impl InventoryClient {
         request: &PurchaseRequest,
     ) -> Called<Outcome> {
         self.command(context, paths::PURCHASES, request).await
-    }
-
-    /// [`ClientError::Refused`] if a member runs an earlier release.
-    pub async fn replace(
-        &self,
-        context: &CallContext,
-        request: &ReplaceRequest,
-    ) -> Called<Outcome> {
-        self.command(context, paths::REPLACEMENTS, request).await
     }
 
     pub async fn confirm(&self, context: &CallContext, id: ReservationId) -> Called<Outcome> {
@@ -238,33 +226,7 @@ impl InventoryClient {
         let request = ShelvesRequest {
             skus: skus.to_vec(),
         };
-        if let Some(shelves) = self
-            .post_if_known(context, paths::SHELVES, &request)
-            .await?
-        {
-            return Ok(shelves);
-        }
-        // The leader runs an earlier release.
-        let mut items = Vec::new();
-        for skus in skus.chunks(MAX_PAGE_LIMIT as usize) {
-            let each = skus
-                .iter()
-                .map(|sku| self.stock(context, sku, Consistency::Linearizable));
-            let found = futures_util::future::try_join_all(each).await?;
-            items.extend(found.into_iter().flatten().map(|stock| ShelfStock {
-                stock,
-                shortfall: BTreeMap::new(),
-            }));
-        }
-        let mut page = self
-            .unacknowledged(context, 0, MAX_PAGE_LIMIT, None)
-            .await?;
-        page.items.retain_mut(|sale| sale.memo.take().is_some());
-        Ok(Shelves {
-            items,
-            unacknowledged: page.next_cursor.is_none().then_some(page.items),
-            can_correct: false,
-        })
+        self.post(context, paths::SHELVES, &request).await
     }
 
     /// Reads many SKUs from any node, in the order of their names.
@@ -320,6 +282,15 @@ impl InventoryClient {
             .await
     }
 
+    /// The next movements, by SKU and version, without evicted ones. Empty if there are no more.
+    pub async fn movements(
+        &self,
+        context: &CallContext,
+        request: &MovementsRequest,
+    ) -> Called<Vec<SkuMovement>> {
+        self.post(context, paths::MOVEMENTS, request).await
+    }
+
     /// Returns `None` for an unknown or evicted reservation.
     pub async fn reservation(
         &self,
@@ -335,28 +306,9 @@ impl InventoryClient {
         context: &CallContext,
         ids: &[ReservationId],
     ) -> Called<Vec<Reservation>> {
-        if let Some(found) = self.find(context, &lookup_path(ids), false).await? {
-            return Ok(found);
-        }
-        // The leader runs an earlier release.
-        let each = ids.iter().map(|id| self.reservation(context, *id));
-        let found = futures_util::future::try_join_all(each).await?;
-        Ok(found.into_iter().flatten().collect())
-    }
-
-    /// Like [`Self::look_up`], but as the nearest node knows them that lags by at most 2 s. An earlier
-    /// release refuses it.
-    pub async fn look_up_locally(
-        &self,
-        context: &CallContext,
-        ids: &[ReservationId],
-    ) -> Called<Vec<Reservation>> {
-        self.return_to_first(context);
-        let path = format!(
-            "{}&consistency=local&max_staleness_ms=2000",
-            lookup_path(ids)
-        );
-        self.get(context, &path, true).await
+        let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
+        let path = format!("{}?ids={}", paths::RESERVATION_LOOKUP, ids.join(","));
+        self.get(context, &path, false).await
     }
 
     /// Reservations that were confirmed at least `older_than_ms` ago and are not acknowledged,

@@ -104,26 +104,6 @@ pub struct PurchaseRequest {
     pub memo: Option<Memo>,
 }
 
-/// `POST /v1/replacements`: a release and a reservation or purchase in one commit. The old
-/// reservation ends even if the new one lacks stock.
-///
-/// All members of the cluster must know this command.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ReplaceRequest {
-    /// It may be released or expired already.
-    pub old: ReservationId,
-    pub id: ReservationId,
-    #[schema(min_items = 1, max_items = 256)]
-    pub lines: Vec<LineRequest>,
-    /// Makes a reservation. Default: a purchase.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(minimum = 1_000, maximum = 86_400_000)]
-    pub ttl_ms: Option<u64>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub memo: Option<Memo>,
-}
-
 /// A command for one reservation in a batch. In `POST /v1/reservations/{id}/confirm`, the path has
 /// the id.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -207,8 +187,6 @@ pub const MAX_IN_ADVANCE: u64 = 1_000_000_000_000_000;
 
 /// `POST /v1/stock/in-advance`: sets how many units the shop may sell before it has them. Received
 /// units first serve the orders that were sold in advance. Also adds an unknown SKU.
-///
-/// All members of the cluster must know this command.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InAdvanceRequest {
@@ -240,7 +218,6 @@ macro_rules! for_all_commands {
             count: Count(CountRequest) at COUNT = "/v1/stock/count",
             in_advance: InAdvance(InAdvanceRequest) at IN_ADVANCE = "/v1/stock/in-advance",
             correct: Correct(CorrectRequest) at CORRECT = "/v1/corrections",
-            replace: Replace(ReplaceRequest) at REPLACEMENTS = "/v1/replacements",
         }
     };
 }

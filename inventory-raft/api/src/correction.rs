@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 /// the location's shortfall. The shop keeps as many free units back, and units that become free at
 /// the location first settle it.
 ///
-/// All members of the cluster must know this command. Also adds an unknown SKU or location.
+/// Also adds an unknown SKU or location.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CorrectRequest {

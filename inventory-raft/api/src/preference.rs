@@ -1,7 +1,7 @@
 //! The header `Prefer: locations="hamburg eu"` (RFC 7240) of reservations, purchases and batches.
 //!
 //! Lines that name no locations then come from as few locations as possible, the preferred ones first.
-//! `eu` also names `eu-1`. A cluster with a member of an earlier release ignores it.
+//! `eu` also names `eu-1`.
 
 use storefront_types::LocationId;
 

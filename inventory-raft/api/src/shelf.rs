@@ -27,7 +27,7 @@ pub struct Shelves {
     /// The sales of these SKUs that have a memo and are not acknowledged, without their memos. `null`
     /// if too many wait.
     pub unacknowledged: Option<Vec<Reservation>>,
-    /// All members know `POST /v1/corrections`.
+    /// Always true: the cluster accepts `POST /v1/corrections`.
     pub can_correct: bool,
 }
 

@@ -14,14 +14,8 @@ use super::codec::{self, CodecError};
 /// Version of the command set. Raise it with each new variant of [`Command`].
 pub const COMMAND_SET: u32 = 5;
 
-/// The first set that keeps memos and settings.
-pub(crate) const KEEPING_SET: u32 = 3;
-
-/// The first set with shortfalls and preferred locations.
-pub(crate) const SHELF_SET: u32 = 3;
-
-/// The first set with [`Command::Replace`].
-pub(crate) const REPLACE_SET: u32 = 4;
+/// A node refuses peers with an older set, so a member that has not reported knows at least this one.
+pub(crate) const OLDEST_PEER_SET: u32 = 5;
 
 /// The first set with [`Command::Checkout`] and [`Setting::Watermark`].
 pub(crate) const CHECKOUT_SET: u32 = 5;
@@ -242,9 +236,9 @@ impl Command {
             | Self::ComputeHash => 1,
             Self::InAdvance { .. } => 2,
             Self::Configure(Setting::Watermark(_)) => CHECKOUT_SET,
-            Self::AcknowledgeAndKeep { .. } | Self::Configure(_) => KEEPING_SET,
-            Self::Correct { .. } | Self::Sell { .. } => SHELF_SET,
-            Self::Replace { .. } => REPLACE_SET,
+            Self::AcknowledgeAndKeep { .. } | Self::Configure(_) => 3,
+            Self::Correct { .. } | Self::Sell { .. } => 3,
+            Self::Replace { .. } => 4,
             Self::Checkout(_) => CHECKOUT_SET,
         }
     }

@@ -8,7 +8,7 @@ use storefront_types::{LocationId, ReservationId, Sku};
 use uuid::Uuid;
 
 use super::{
-    command::{CHECKOUT_SET, Command, KEEPING_SET, LogTime},
+    command::{CHECKOUT_SET, Command, LogTime},
     history_index::{HistoryIndex, Record},
     kept_memos::KeptMemos,
     levels::SkuStock,
@@ -111,11 +111,8 @@ impl Inventory {
 
     /// The members know at least this set of commands, because the state has its traces.
     pub(crate) fn used_command_set(&self) -> u32 {
-        if self.notes.is_used() || self.watermark != LogTime::default() {
-            return CHECKOUT_SET;
-        }
-        let has_traces = self.kept_memos.bytes() > 0 || self.settings != Settings::default();
-        if has_traces { KEEPING_SET } else { 1 }
+        let has_traces = self.notes.is_used() || self.watermark != LogTime::default();
+        if has_traces { CHECKOUT_SET } else { 1 }
     }
 
     /// Memory of removed records. New records reuse it.

@@ -232,8 +232,7 @@ impl PeerLink {
         if response.status() != StatusCode::FORBIDDEN {
             self.auth
                 .verify_response(self.target, asked, response.headers())
-                .await
-                .map_err(io::Error::other)?;
+                .await?;
         }
         match response.status() {
             StatusCode::OK => Ok(response.into_body()),

@@ -319,7 +319,7 @@ impl RaftNode {
         self.contacts.reports.skewed()
     }
 
-    /// Checks that all members support this set of commands. An older release stops at an unknown
+    /// Checks that all members support this set of commands. A node stops at an unknown
     /// command in the log.
     pub(crate) fn check_known(&self, needed: u32) -> Result<(), SubmitError> {
         let view = self.view();
@@ -335,6 +335,18 @@ impl RaftNode {
         } else {
             Ok(())
         }
+    }
+
+    /// Acts as if a peer had reported this set of commands.
+    #[cfg(test)]
+    pub(crate) fn record_command_set(&self, peer: u64, command_set: u32) {
+        let report = super::peer_reports::Report {
+            clock: crate::clock::now(),
+            command_set,
+            condition: super::condition::Condition::default(),
+        };
+        let reports = &self.contacts.reports;
+        reports.record(peer, report, tokio::time::Instant::now());
     }
 
     /// Replicates commands as one log entry, and applies it. Returns its index, and one outcome for

@@ -41,6 +41,8 @@ const SLOW_DISK_HEADER: &str = "raft-slow-disk";
 /// In responses, once for each member that the node cannot connect to.
 const UNREACHABLE_HEADER: &str = "raft-unreachable";
 
+const OUTDATED: &str = "the versions of these nodes are too far apart to run together; stop all inventory nodes, upgrade them, and start them again";
+
 #[derive(Clone)]
 pub(super) struct PeerAuth {
     pub(super) cluster_id: Arc<str>,
@@ -79,13 +81,14 @@ impl PeerAuth {
         from: u64,
         asked: Instant,
         headers: &HeaderMap,
-    ) -> Result<(), RegisterError> {
+    ) -> io::Result<()> {
         let missing = || io::Error::other("the response names no data directory");
         self.known_peers
             .register(from, parse(headers, DIRECTORY_HEADER).ok_or_else(missing)?)
-            .await?;
+            .await
+            .map_err(io::Error::other)?;
+        let was_outdated = self.reports.is_outdated(from);
         if let Some(clock) = parse(headers, CLOCK_HEADER) {
-            // Older releases do not send the header, and know only the first set.
             let command_set = parse(headers, COMMAND_SET_HEADER).unwrap_or(1);
             let unreachable = headers.get_all(UNREACHABLE_HEADER).iter();
             let condition = Condition {
@@ -104,6 +107,13 @@ impl PeerAuth {
                 },
                 asked,
             );
+        }
+        if self.reports.is_outdated(from) {
+            count("outdated");
+            if !was_outdated {
+                tracing::error!(peer = from, "{OUTDATED}");
+            }
+            return Err(io::Error::other(OUTDATED));
         }
         Ok(())
     }
@@ -133,6 +143,10 @@ impl PeerAuth {
                 )
             })?;
         sender.check(from)?;
+        // Only responses name a command set, so this relies on the pings.
+        if self.reports.is_outdated(from) {
+            return Err(refuse(StatusCode::FORBIDDEN, OUTDATED));
+        }
         self.known_peers
             .register(from, given)
             .await
@@ -245,5 +259,39 @@ impl Sender {
 
     pub(super) fn check_vote(self, vote: &Vote) -> Result<(), Response> {
         self.check(vote.leader_id.node_id)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::ledger::OLDEST_PEER_SET;
+
+    #[tokio::test]
+    async fn an_outdated_peer_is_refused_until_it_is_upgraded() {
+        let folder = tempfile::tempdir().unwrap();
+        let auth = PeerAuth {
+            cluster_id: "test".into(),
+            known_peers: Arc::new(KnownPeers::open(folder.path(), 1, Uuid::new_v4()).unwrap()),
+            reports: PeerReports::default(),
+        };
+        let mut headers = HeaderMap::new();
+        let directory = Uuid::new_v4().to_string();
+        headers.insert(DIRECTORY_HEADER, directory.parse().unwrap());
+        headers.insert(CLUSTER_HEADER, HeaderValue::from_static("test"));
+        headers.insert(FROM_HEADER, 2_u64.into());
+        headers.insert(TO_HEADER, 1_u64.into());
+        headers.insert(CLOCK_HEADER, clock::now().0.into());
+
+        headers.insert(COMMAND_SET_HEADER, (OLDEST_PEER_SET - 1).into());
+        let response = auth.verify_response(2, Instant::now(), &headers).await;
+        assert_eq!(response.unwrap_err().to_string(), OUTDATED);
+        let request = auth.check(Sender::PLAINTEXT, &headers).await;
+        assert_eq!(request.unwrap_err().status(), StatusCode::FORBIDDEN);
+
+        headers.insert(COMMAND_SET_HEADER, OLDEST_PEER_SET.into());
+        let response = auth.verify_response(2, Instant::now(), &headers).await;
+        response.unwrap();
+        auth.check(Sender::PLAINTEXT, &headers).await.unwrap();
     }
 }

@@ -15,7 +15,7 @@ use std::{
 use tokio::time::Instant;
 
 use super::condition::{Condition, OwnCondition};
-use crate::ledger::LogTime;
+use crate::ledger::{LogTime, OLDEST_PEER_SET};
 
 /// A difference of two clocks that raises an alarm. The alert `ClockWrong` uses the same limit.
 pub(super) const MAX_SKEW_MS: u64 = 1_000;
@@ -108,12 +108,23 @@ impl PeerReports {
             .collect()
     }
 
-    /// The newest command set that all `members` know. A member that has not reported may run the
-    /// first release.
+    /// Returns whether a peer's current report has a command set that this node cannot work with.
+    pub(super) fn is_outdated(&self, peer: u64) -> bool {
+        let known = self.received.lock().unwrap_or_else(PoisonError::into_inner);
+        known.get(&peer).is_some_and(|peer| {
+            peer.report.command_set < OLDEST_PEER_SET && peer.asked.elapsed() < MAX_AGE
+        })
+    }
+
+    /// The newest command set that all `members` know.
     pub(super) fn command_set(&self, members: impl Iterator<Item = u64>) -> u32 {
         let known = self.received.lock().unwrap_or_else(PoisonError::into_inner);
         members
-            .map(|id| known.get(&id).map_or(1, |peer| peer.report.command_set))
+            .map(|id| {
+                known
+                    .get(&id)
+                    .map_or(OLDEST_PEER_SET, |peer| peer.report.command_set)
+            })
             .min()
             .unwrap_or(u32::MAX)
     }
@@ -164,7 +175,7 @@ mod tests {
     fn at(clock: LogTime) -> Report {
         Report {
             clock,
-            command_set: 2,
+            command_set: OLDEST_PEER_SET + 1,
             condition: Condition::default(),
         }
     }
@@ -229,10 +240,10 @@ mod tests {
         reports.record(2, at(LogTime(0)), Instant::now());
         assert_eq!(
             reports.command_set([2, 3].into_iter()),
-            1,
-            "node 3 may run an old release"
+            OLDEST_PEER_SET,
+            "node 3 may lack the new command"
         );
         reports.record(3, at(LogTime(0)), Instant::now());
-        assert_eq!(reports.command_set([2, 3].into_iter()), 2);
+        assert_eq!(reports.command_set([2, 3].into_iter()), OLDEST_PEER_SET + 1);
     }
 }

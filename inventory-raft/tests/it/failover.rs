@@ -4,9 +4,9 @@ use std::time::Duration;
 
 use axum::{Json, Router, http::StatusCode, routing::get};
 use inventory_api::{
-    AdminClient, BatchRequest, ClientError, ClusterView, CommandRequest, Consistency,
-    ExtendRequest, InventoryClient, Leader, MAX_WITHOUT_MEMOS, Memo, NodeState, OutcomeCode,
-    ReplaceRequest, ReservationState, ReserveRequest, Stock, StockChange, paths,
+    AdminClient, BatchRequest, Checkout, CheckoutIntent, ClientError, ClusterView, CommandRequest,
+    Consistency, ExtendRequest, InventoryClient, Leader, MAX_WITHOUT_MEMOS, Memo, NodeState,
+    OutcomeCode, ReservationState, ReserveRequest, Stock, StockChange, paths,
 };
 use storefront_types::{Problem, ProblemType, ReservationId};
 use test_support::{eventually, until};
@@ -16,56 +16,20 @@ use uuid::Uuid;
 use super::cluster::{Cluster, context, is_ok, line, purchase, receive, sku};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_replacement_is_refused_until_every_member_knows_it() {
+async fn the_first_checkout_does_not_wait_for_a_member_that_is_down() {
     let mut cluster = Cluster::start().await;
     let client = cluster.client();
-    let context = context();
     receive(&client, "shirt", 2).await;
-    let hold = ReserveRequest {
-        id: ReservationId::new(Uuid::now_v7()),
-        lines: vec![line("shirt", 2)],
-        ttl_ms: 600_000,
-        memo: None,
-    };
-    assert!(is_ok(&client.reserve(&context, &hold).await.unwrap()));
-    let replacement = ReplaceRequest {
-        old: hold.id,
-        id: ReservationId::new(Uuid::now_v7()),
-        lines: hold.lines,
-        ttl_ms: None,
-        memo: None,
-    };
-
-    let itself = ReplaceRequest {
-        id: hold.id,
-        ..replacement.clone()
-    };
-    let invalid = client.replace(&context, &itself).await;
-    assert!(
-        matches!(&invalid, Err(ClientError::Refused(problem)) if problem.status == 400),
-        "{invalid:?}"
-    );
-
-    // The next leader never hears which release the third node runs.
+    // The next leader never hears which commands the third node knows.
     (0..3).for_each(|at| cluster.kill(at));
     (0..2).for_each(|at| cluster.start_node(at));
-    let held = eventually("a leader", async || {
-        client.reservation(&context, hold.id).await.ok()?
+    let cart = ReservationId::new(Uuid::now_v7());
+    let checkout = Checkout::new(cart, CheckoutIntent::Refuse);
+    let outcomes = eventually("a checkout", async || {
+        let checkouts = vec![checkout.clone()];
+        client.checkouts(&context(), checkouts).await.ok()
     });
-    assert_eq!(held.await.state, ReservationState::Reserved);
-    let refused = client.replace(&context, &replacement).await;
-    assert!(
-        matches!(refused, Err(ClientError::Refused(_))),
-        "{refused:?}"
-    );
-
-    cluster.start_node(2);
-    let replaced = eventually("the third node's report", async || {
-        client.replace(&context, &replacement).await.ok()
-    });
-    assert!(is_ok(&replaced.await));
-    let old = client.reservation(&context, hold.id).await.unwrap();
-    assert_eq!(old.unwrap().state, ReservationState::Released);
+    assert_eq!(outcomes.await.len(), 1);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -6,7 +6,7 @@ use inventory_api::{
     ReserveRequest, StockChange,
 };
 use storefront_types::ReservationId;
-use test_support::{eventually, until};
+use test_support::until;
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
@@ -83,7 +83,7 @@ async fn a_refused_checkout_can_be_repeated_but_its_late_attempt_buys_nothing() 
         checkout.has_key = true;
         checkout.asked_at_ms = asked_at_ms;
         let outcomes = client.checkouts(&context(), vec![checkout]).await;
-        Some(outcomes.unwrap()?.remove(0).decision)
+        outcomes.unwrap().remove(0).decision
     };
     let buy = || CheckoutIntent::Buy {
         lines: vec![line("cup", 1)],
@@ -93,13 +93,10 @@ async fn a_refused_checkout_can_be_repeated_but_its_late_attempt_buys_nothing() 
         allowances: Vec::new(),
     };
     let late_ms = now_ms() - 10;
-    eventually("the refusal", async || {
-        ask(CheckoutIntent::Refuse, now_ms()).await
-    })
-    .await;
-    assert_eq!(ask(buy(), late_ms).await, Some(CheckoutDecision::Stale));
+    ask(CheckoutIntent::Refuse, now_ms()).await;
+    assert_eq!(ask(buy(), late_ms).await, CheckoutDecision::Stale);
     until("the repeat to buy", async || {
-        ask(buy(), now_ms()).await == Some(CheckoutDecision::Made(cart))
+        ask(buy(), now_ms()).await == CheckoutDecision::Made(cart)
     })
     .await;
 }

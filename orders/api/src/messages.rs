@@ -142,7 +142,6 @@ storefront_types::declare_messages! {
     insufficient_free_units() = "the location does not have that many free units; enter fewer";
     too_few_units_at(location, free, sku) =
         "{location} has only {free} free units of {sku}; choose another location, or move stock there first";
-    inventory_not_upgraded() = "the inventory runs an earlier release; finish the upgrade, and repeat the request";
     one_count_required() = "send either `shelf` or `on_hand`";
     shelf_not_settled() =
         "orders or cancellations of this SKU are still on their way, so nothing was counted; repeat the request in a moment";

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use inventory_api::{Consistency, ReservationState};
+use inventory_api::ReservationState;
 use orders_db::DatabaseError;
 use orders_payments::{PaymentState, Subject};
 use orders_records::{Recorded, Settlement, Taken, look_again};
@@ -106,9 +106,7 @@ impl PaymentRecovery {
     async fn has_units(&self, order: OrderId) -> bool {
         let inventory = &self.checkouts.services.inventory;
         let context = background_context();
-        let found = inventory
-            .reservations(&context, &[order.into()], Consistency::Linearizable)
-            .await;
+        let found = inventory.reservations(&context, &[order.into()]).await;
         found.iter().flatten().any(|found| match found.state {
             ReservationState::Reserved
             | ReservationState::Confirmed

@@ -1,15 +1,13 @@
 //! What a checkout needs from other stores and services, beside the stores of carts. The simulation
 //! replaces them.
 
-pub(crate) mod before_set_5;
-
 use std::{sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use catalog_api::PriceQuote;
 use inventory_api::{
-    Checkout, CheckoutLookup, CheckoutOutcome, ClientError, Consistency, InAdvanceRequest, Outcome,
-    PurchaseRequest, ReplaceRequest, Reservation, ReservationState, ReserveRequest, Stock,
+    Checkout, CheckoutLookup, CheckoutOutcome, ClientError, Consistency, Outcome, Reservation,
+    ReservationState, ReserveRequest, Stock,
 };
 use orders_api::{Contact, Order};
 use orders_db::DatabaseError;
@@ -24,36 +22,34 @@ use uuid::Uuid;
 /// Stock locations in order of preference.
 pub type Preferred = Arc<[LocationId]>;
 
-#[derive(Clone, Debug)]
-pub enum Command {
-    Purchase(PurchaseRequest, Preferred),
-    Reserve(ReserveRequest, Preferred),
-    Replace(ReplaceRequest, Preferred),
-    Confirm(ReservationId),
-}
-
 /// Each call is safe to repeat.
 #[async_trait]
 pub trait Inventory: Send + Sync {
-    /// Lets the inventory decide a checkout. By default, uses only the commands of released versions.
+    /// Lets the inventory decide a checkout.
     async fn checkout(
         &self,
         context: &CallContext,
         checkout: Checkout,
-    ) -> Result<CheckoutOutcome, ClientError> {
-        before_set_5::checkout(self, context, &checkout).await
-    }
+    ) -> Result<CheckoutOutcome, ClientError>;
 
-    /// See [`inventory_api::InventoryClient::look_up_checkout`]. By default, knows no keys.
+    /// See [`inventory_api::InventoryClient::look_up_checkout`].
     async fn look_up_checkout(
         &self,
         context: &CallContext,
         lookup: &CheckoutLookup,
-    ) -> Result<CheckoutOutcome, ClientError> {
-        before_set_5::look_up(self, context, lookup).await
-    }
+    ) -> Result<CheckoutOutcome, ClientError>;
 
-    async fn send(&self, context: &CallContext, command: Command) -> Result<Outcome, ClientError>;
+    async fn reserve(
+        &self,
+        context: &CallContext,
+        request: ReserveRequest,
+    ) -> Result<Outcome, ClientError>;
+
+    async fn confirm(
+        &self,
+        context: &CallContext,
+        id: ReservationId,
+    ) -> Result<Outcome, ClientError>;
 
     async fn release(
         &self,
@@ -61,20 +57,11 @@ pub trait Inventory: Send + Sync {
         id: ReservationId,
     ) -> Result<Outcome, ClientError>;
 
-    /// Like [`Self::send`]. The same commit first sets how often a customer may use discounts.
-    async fn send_after(
-        &self,
-        context: &CallContext,
-        allowances: &[InAdvanceRequest],
-        command: Command,
-    ) -> Result<Outcome, ClientError>;
-
-    /// Leaves out the unknown ones.
+    /// Asks the leader. Leaves out the unknown ones.
     async fn reservations(
         &self,
         context: &CallContext,
         ids: &[ReservationId],
-        consistency: Consistency,
     ) -> Result<Vec<Reservation>, ClientError>;
 
     /// See [`inventory_api::InventoryClient::open_reservations`].

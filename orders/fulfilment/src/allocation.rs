@@ -209,9 +209,6 @@ impl App {
             from.extend(units_at(sku, before));
             to.extend(units_at(sku, after));
         }
-        if !relocations.is_empty() && !shelves.can_correct {
-            return Err(unavailable(messages::inventory_not_upgraded()));
-        }
         Ok((from != to).then_some(Move { to, relocations }))
     }
 }

@@ -177,8 +177,7 @@ impl Reporter {
             Err(_) if not_after.is_some_and(|end| end < now) => {
                 bail!("the certificate for the inventory has expired; renew it")
             }
-            // A leader of an earlier release knows no reports.
-            status => Ok(status?.unwrap_or_default()),
+            status => Ok(status?),
         }
     }
 }

@@ -3,9 +3,7 @@
 use std::{collections::HashMap, time::Duration};
 
 use catalog_api::Supply;
-use inventory_api::{
-    BatchRequest, CommandRequest, CorrectRequest, Correction, CountRequest, OutcomeCode,
-};
+use inventory_api::{BatchRequest, CommandRequest, CorrectRequest, Correction, OutcomeCode};
 use orders_api::messages;
 use orders_http::{failed, inventory_refused};
 use storefront_service::{ProblemResponse, background_context};
@@ -54,7 +52,6 @@ fn command(
     (count, recalled): (&Count, Option<u64>),
     (location, measure): (&LocationId, Measure),
     shelf: &Shelf,
-    can_correct: bool,
 ) -> Result<CommandRequest, Counted> {
     let Count {
         id,
@@ -74,45 +71,21 @@ fn command(
             present: Some(present),
         });
     }
-    let sku = count.sku.clone();
-    let location = location.clone();
-    if can_correct {
-        let correction = match measure {
-            Measure::OnHand => Correction::OnHand { units, expected },
-            Measure::Shelf => Correction::Shelf {
-                units,
-                since: shelf.stock.version,
-                difference: i64::try_from(units)
-                    .unwrap_or(i64::MAX)
-                    .saturating_sub(book),
-            },
-        };
-        return Ok(CommandRequest::Correct(CorrectRequest {
-            id,
-            sku,
-            location,
-            correction,
-        }));
-    }
-    // During an upgrade, the inventory knows no shortfall, and refuses the count after a sale.
-    let (on_hand, expected) = match measure {
-        Measure::OnHand => (units, expected),
-        Measure::Shelf => {
-            let level = shelf
-                .stock
-                .locations
-                .iter()
-                .find(|at| at.location == location);
-            let on_hand = units.saturating_sub(shelf.committed(&location));
-            (on_hand, Some(level.map_or(0, |at| at.on_hand)))
-        }
+    let correction = match measure {
+        Measure::OnHand => Correction::OnHand { units, expected },
+        Measure::Shelf => Correction::Shelf {
+            units,
+            since: shelf.stock.version,
+            difference: i64::try_from(units)
+                .unwrap_or(i64::MAX)
+                .saturating_sub(book),
+        },
     };
-    Ok(CommandRequest::Count(CountRequest {
+    Ok(CommandRequest::Correct(CorrectRequest {
         id,
-        sku,
-        location,
-        on_hand,
-        expected,
+        sku: count.sku.clone(),
+        location: location.clone(),
+        correction,
     }))
 }
 
@@ -157,9 +130,8 @@ impl App {
         for (count, _) in &open {
             let shelf = &shelves.by_sku[&count.sku];
             if measure == Measure::Shelf
-                && shelves.can_correct
                 && !recalled.contains_key(&count.sku)
-                && command((*count, None), (location, measure), shelf, true).is_ok()
+                && command((*count, None), (location, measure), shelf).is_ok()
             {
                 recounts.push(Recount {
                     id: count.id,
@@ -181,12 +153,7 @@ impl App {
         for (count, result) in open {
             let shelf = &shelves.by_sku[&count.sku];
             let after_recall = recalled.get(&count.sku).copied();
-            match command(
-                (count, after_recall),
-                (location, measure),
-                shelf,
-                shelves.can_correct,
-            ) {
+            match command((count, after_recall), (location, measure), shelf) {
                 Ok(command) => {
                     commands.push(command);
                     sent.push((count, result, shelf));
@@ -216,15 +183,9 @@ impl App {
                         messages::committed_units_not_counted(committed, &count.sku, location)
                     }),
                 },
-                OutcomeCode::StaleCount if measure == Measure::Shelf && shelves.can_correct => {
-                    Counted::NotSettled
-                }
+                OutcomeCode::StaleCount if measure == Measure::Shelf => Counted::NotSettled,
                 OutcomeCode::StaleCount => Counted::Stale {
-                    present: outcome
-                        .lines
-                        .first()
-                        .and_then(|line| line.available)
-                        .filter(|_| measure == Measure::OnHand),
+                    present: outcome.lines.first().and_then(|line| line.available),
                 },
                 code => Counted::Refused(code),
             };

@@ -69,7 +69,7 @@ impl ShelfReader {
             .flat_map(settlements)
             .take(MAX_BATCH_COMMANDS)
             .collect();
-        if commands.is_empty() || !shelves.can_correct {
+        if commands.is_empty() {
             return Ok(shelves);
         }
         let batch = BatchRequest { commands };

@@ -137,9 +137,6 @@ impl ShelfReader {
         };
         let is_done = corrections.is_empty()
             && shelf.is_none_or(|shelf| !shelf.stock.locations.iter().any(is_held));
-        if !read.can_correct && !corrections.is_empty() {
-            return Ok(false);
-        }
         self.correct(sku, corrections).await?;
         if before != Before::Same {
             let end =
@@ -166,7 +163,7 @@ impl ShelfReader {
         if difference <= 0 {
             return Ok(true);
         }
-        if shelves.can_correct && shelf.is_settled && count().await? == Some(keys) {
+        if shelf.is_settled && count().await? == Some(keys) {
             let correction = Correction::Shelf {
                 units: keys.unsigned_abs(),
                 since: shelf.stock.version,

@@ -264,7 +264,6 @@ impl Shelf {
 pub(crate) struct Shelves {
     /// Has every SKU that was asked for.
     pub(crate) by_sku: HashMap<Sku, Shelf>,
-    pub(crate) can_correct: bool,
 }
 
 impl Shelves {
@@ -321,7 +320,6 @@ impl ShelfReader {
         Ok(Balances {
             shelves: Shelves {
                 by_sku: unknown.chain(read.items).map(shelf).collect(),
-                can_correct: read.can_correct,
             },
             unacknowledged: read.unacknowledged.unwrap_or_default(),
             read_at,

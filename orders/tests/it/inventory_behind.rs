@@ -50,7 +50,7 @@ async fn assert_held(running: &Running, orders: &ServiceProcess) {
 
 async fn is_listed(running: &Running) -> bool {
     let placement = running.inventory.placement(&context()).await;
-    let reports = placement.unwrap().unwrap().reports;
+    let reports = placement.unwrap().reports;
     let mut problems = reports.iter().flat_map(|report| &report.problems);
     problems.any(|problem| problem.code == "inventory_behind" && problem.stops_sales)
 }

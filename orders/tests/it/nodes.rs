@@ -59,8 +59,7 @@ impl Nodes {
         running.inventory_address = clients.join(",");
         running.inventory = InventoryClient::new(clients);
         until("a leader that takes checkouts", async || {
-            let knows = running.inventory.knows_checkouts(&context()).await;
-            knows.is_ok_and(|knows| knows)
+            running.inventory.check_version(&context()).await.is_ok()
         })
         .await;
     }

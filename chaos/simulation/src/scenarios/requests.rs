@@ -1,14 +1,9 @@
 //! Repeated, changed and late requests, without any fault.
 
-use std::{sync::Arc, time::Duration};
+use std::time::Duration;
 
-use async_trait::async_trait;
-use inventory_api::{ClientError, Consistency, InAdvanceRequest, Outcome, Reservation, Stock};
 use orders_api::{CheckoutQuote, CheckoutRequest};
-use orders_checkout::{
-    Bought, Clock, NotBought, WantedCurrency,
-    ports::{Command, Inventory},
-};
+use orders_checkout::{Bought, Clock, NotBought, WantedCurrency};
 use orders_payments::PaymentState;
 use serde_json::{from_value, json};
 use storefront_types::{CallContext, OrderId, ReservationId, ShopperId, Sku};
@@ -226,100 +221,4 @@ async fn a_key_finds_the_order_that_its_account_has_not_claimed_and_waits_for_a_
     assert_eq!(id_of(shopper.send("k", by_card()).await), order);
     shop.tables.lock().unwrap().orders.clear();
     assert_eq!(shopper.send("k", by_card()).await, Err(NotBought::Unknown));
-}
-
-/// Knows only the commands of released versions.
-struct BeforeSet5(Arc<dyn Inventory>);
-
-type Called<T> = Result<T, ClientError>;
-
-#[async_trait]
-impl Inventory for BeforeSet5 {
-    async fn send(&self, context: &CallContext, command: Command) -> Called<Outcome> {
-        self.0.send(context, command).await
-    }
-
-    async fn release(&self, context: &CallContext, id: ReservationId) -> Called<Outcome> {
-        self.0.release(context, id).await
-    }
-
-    async fn send_after(
-        &self,
-        context: &CallContext,
-        first: &[InAdvanceRequest],
-        command: Command,
-    ) -> Called<Outcome> {
-        self.0.send_after(context, first, command).await
-    }
-
-    async fn reservations(
-        &self,
-        context: &CallContext,
-        ids: &[ReservationId],
-        how: Consistency,
-    ) -> Called<Vec<Reservation>> {
-        self.0.reservations(context, ids, how).await
-    }
-
-    async fn open_reservations(
-        &self,
-        context: &CallContext,
-        since_ms: u64,
-    ) -> Called<Option<Vec<Reservation>>> {
-        self.0.open_reservations(context, since_ms).await
-    }
-
-    async fn stock(
-        &self,
-        context: &CallContext,
-        sku: &Sku,
-        how: Consistency,
-        timeout: Duration,
-    ) -> Called<Option<Stock>> {
-        self.0.stock(context, sku, how, timeout).await
-    }
-}
-
-#[tokio::test(start_paused = true)]
-async fn the_shop_sells_before_and_while_its_inventory_is_upgraded() {
-    let shopper = with_cup().await;
-    let before = async |key: &str, request| {
-        sleep(Duration::from_millis(5)).await;
-        let (mut checkouts, owner) = shopper.at(0);
-        checkouts.services.inventory = Arc::new(BeforeSet5(checkouts.services.inventory));
-        checkouts.run(&owner, key.parse().ok(), request).await
-    };
-    let declined = CheckoutRequest {
-        payment_method: Some(DECLINED_CARD.to_owned()),
-        ..by_card()
-    };
-    assert!(matches!(
-        before("a", declined).await,
-        Err(NotBought::Declined(_))
-    ));
-    for _ in 0..3 {
-        shopper.add(0, SCARCE).await;
-    }
-    assert!(matches!(
-        before("b", by_card()).await,
-        Err(NotBought::Refused(_))
-    ));
-    let (mut checkouts, owner) = shopper.at(0);
-    let scarce = Sku::parse(SCARCE).unwrap();
-    checkouts.update(&owner, &scarce, 1).await.unwrap();
-    let order = id_of(before("c", by_card()).await);
-    assert_eq!(id_of(before("c", by_card()).await), order);
-    assert_eq!(id_of(shopper.send("c", by_card()).await), order);
-
-    shopper.add(0, "cup").await;
-    let request = on_page(&shopper.quote(None).await);
-    let first = page_of(before("d", request.clone()).await);
-    let second = page_of(before("e", moved(request.clone())).await);
-    assert_eq!(shopper.payment(first), PaymentState::Voided);
-    assert_eq!(
-        page_of(shopper.send("e", moved(request.clone())).await),
-        second
-    );
-    page_of(shopper.send("f", request).await);
-    assert_eq!(shopper.payment(second), PaymentState::Voided);
 }

@@ -224,13 +224,12 @@ fn inventory(topology: &Topology) -> Finding {
         .build()?;
     let client = topology.inventory()?;
     let context = CallContext::background(Uuid::new_v4());
-    let is_upgraded = runtime.block_on(client.knows_checkouts(&context));
-    let is_upgraded = is_upgraded
-        .with_context(|| format!("no leader answers. `{launcher} status` shows the nodes"))?;
+    let checked = runtime.block_on(client.check_version(&context));
     ensure!(
-        is_upgraded,
+        !matches!(checked, Err(inventory_api::ClientError::Outdated)),
         "the installed `orders` is ahead of the inventory: a node runs an earlier release, or is down. Run `{launcher} down` and `{launcher} up`, or restart the shop's systemd unit"
     );
+    checked.with_context(|| format!("no leader answers. `{launcher} status` shows the nodes"))?;
     Ok("it is ready for this version of `orders`".to_owned())
 }
 

@@ -80,17 +80,7 @@ impl InventoryClient {
         expect(status, &bytes)
     }
 
-    /// Returns `None` if the leader does not know the route.
-    pub(super) async fn post_if_known<B: Serialize, T: DeserializeOwned>(
-        &self,
-        context: &CallContext,
-        path: &str,
-        body: &B,
-    ) -> Called<Option<T>> {
-        self.post_to_any(context, path, body, false).await
-    }
-
-    /// Like [`Self::post_if_known`]. With `any`, asks the nearest node.
+    /// Returns `None` for the status 404. With `any`, asks the nearest node.
     pub(super) async fn post_to_any<B: Serialize, T: DeserializeOwned>(
         &self,
         context: &CallContext,

@@ -1,9 +1,9 @@
-//! Checkouts. Each call returns `None` while the leader or a member runs a release before command set 5.
+//! Checkouts. Their routes answer `404` while a member is too old, which is [`ClientError::Outdated`].
 
 use storefront_types::{CallContext, ReservationId};
 use uuid::Uuid;
 
-use super::{Called, InventoryClient};
+use super::{Called, ClientError, InventoryClient};
 use crate::{Checkout, CheckoutBatch, CheckoutLookup, CheckoutOutcome, Consistency, paths};
 
 impl InventoryClient {
@@ -12,10 +12,11 @@ impl InventoryClient {
         &self,
         context: &CallContext,
         checkouts: Vec<Checkout>,
-    ) -> Called<Option<Vec<CheckoutOutcome>>> {
+    ) -> Called<Vec<CheckoutOutcome>> {
         self.may_sell().await?;
         let batch = CheckoutBatch { checkouts };
-        self.post_if_known(context, paths::CHECKOUTS, &batch).await
+        let outcomes = self.post_to_any(context, paths::CHECKOUTS, &batch, false);
+        outcomes.await?.ok_or(ClientError::Outdated)
     }
 
     /// The key's result, or else the cart's sale, its close or its last hold.
@@ -23,19 +24,19 @@ impl InventoryClient {
         &self,
         context: &CallContext,
         lookup: &CheckoutLookup,
-    ) -> Called<Option<CheckoutOutcome>> {
+    ) -> Called<CheckoutOutcome> {
         let is_local = lookup.consistency == Consistency::Local;
         if is_local {
             self.return_to_first(context);
         }
-        self.post_to_any(context, paths::CHECKOUT_LOOKUP, lookup, is_local)
-            .await
+        let outcome = self.post_to_any(context, paths::CHECKOUT_LOOKUP, lookup, is_local);
+        outcome.await?.ok_or(ClientError::Outdated)
     }
 
-    /// Asks the leader whether all members know command set 5.
-    pub async fn knows_checkouts(&self, context: &CallContext) -> Called<bool> {
+    /// Asks the leader whether the cluster knows all commands that this client sends.
+    pub async fn check_version(&self, context: &CallContext) -> Called<()> {
         let no_cart = ReservationId::new(Uuid::nil());
         let lookup = CheckoutLookup::new(no_cart, Vec::new(), Consistency::Linearizable);
-        Ok(self.look_up_checkout(context, &lookup).await?.is_some())
+        self.look_up_checkout(context, &lookup).await.map(drop)
     }
 }

@@ -10,27 +10,17 @@ use crate::{
 };
 
 impl InventoryClient {
-    /// Returns `None` if the leader runs an earlier release.
-    pub async fn placement(&self, context: &CallContext) -> Called<Option<Placement>> {
-        self.find(context, admin::PLACEMENT, false).await
+    pub async fn placement(&self, context: &CallContext) -> Called<Placement> {
+        self.get(context, admin::PLACEMENT, false).await
     }
 
-    /// Like [`Self::placement`], but also tells the leader about this instance.
-    pub async fn report(
-        &self,
-        context: &CallContext,
-        report: &InstanceReport,
-    ) -> Called<Option<Placement>> {
-        self.post_if_known(context, admin::REPORTS, report).await
-    }
-
-    /// Like [`Self::report`], with the problems of the inventory.
+    /// Tells the leader about this instance, and returns the placement and the inventory's problems.
     pub async fn exchange_reports(
         &self,
         context: &CallContext,
         report: &InstanceReport,
-    ) -> Called<Option<LeaderStatus>> {
-        self.post_if_known(context, admin::REPORTS, report).await
+    ) -> Called<LeaderStatus> {
+        self.post(context, admin::REPORTS, report).await
     }
 
     /// Like [`Self::batch`], but also for a cluster that waits to be reconciled.
@@ -39,11 +29,8 @@ impl InventoryClient {
         context: &CallContext,
         request: &BatchRequest,
     ) -> Called<Vec<Outcome>> {
-        let path = admin::RECONCILE_BATCH;
-        match self.post_if_known(context, path, request).await? {
-            Some(BatchResponse { outcomes }) => Ok(outcomes),
-            None => self.batch(context, request).await,
-        }
+        let answered: BatchResponse = self.post(context, admin::RECONCILE_BATCH, request).await?;
+        Ok(answered.outcomes)
     }
 
     /// Lets a restored cluster sell again.
@@ -52,16 +39,15 @@ impl InventoryClient {
     }
 
     /// Reservations that were acknowledged since a time and still have their memos, oldest first. A
-    /// page can be empty and still have a next one. Returns `None` if the leader runs an earlier
-    /// release.
+    /// page can be empty and still have a next one.
     pub async fn kept_memos(
         &self,
         context: &CallContext,
         since: OffsetDateTime,
         cursor: Option<&str>,
-    ) -> Called<Option<Page<Reservation>>> {
+    ) -> Called<Page<Reservation>> {
         let path = page_since(admin::KEPT_MEMOS, since, cursor);
-        self.find(context, &path, false).await
+        self.get(context, &path, false).await
     }
 
     /// Like [`Self::kept_memos`], for the movements that no reservation has made.
@@ -70,20 +56,17 @@ impl InventoryClient {
         context: &CallContext,
         since: OffsetDateTime,
         cursor: Option<&str>,
-    ) -> Called<Option<Page<SkuMovement>>> {
+    ) -> Called<Page<SkuMovement>> {
         let path = page_since(admin::STOCK_COMMANDS, since, cursor);
-        self.find(context, &path, false).await
+        self.get(context, &path, false).await
     }
 
-    /// An earlier release has the watermark 0.
     pub async fn watermark(&self, context: &CallContext) -> Called<Watermark> {
-        let found = self.find(context, admin::WATERMARK, false).await?;
-        Ok(found.unwrap_or_default())
+        self.get(context, admin::WATERMARK, false).await
     }
 
-    /// Does nothing while a member runs an earlier release.
     pub async fn raise_watermark(&self, context: &CallContext, to: Watermark) -> Called<()> {
-        let raised = self.post_if_known::<_, Accepted>(context, admin::WATERMARK, &to);
+        let raised = self.post::<_, Accepted>(context, admin::WATERMARK, &to);
         raised.await.map(drop)
     }
 

@@ -411,7 +411,7 @@ async fn the_last_node_becomes_a_new_cluster_that_sells_only_after_it_is_reconci
     (1..=3).for_each(|id| new.start(id, 0));
 
     let restored = InventoryClient::new(new.addresses()).with_deadline(Duration::from_secs(20));
-    let placement = restored.placement(&context()).await.unwrap().unwrap();
+    let placement = restored.placement(&context()).await.unwrap();
     let kept = restored.reservation(&context(), order.id).await.unwrap();
     assert_eq!(kept.unwrap().memo, order.memo);
     assert!(!buy(&restored.clone().with_deadline(Duration::from_secs(1))).await);

@@ -59,7 +59,6 @@ pub(super) fn routes() -> Router<Arc<Api>> {
         .route(paths::TRANSFER_LEADER, post(transfer_leader))
         .route(paths::PLACEMENT, post(placement_routes::change))
         .route(paths::STATE_HASH, post(compute_hashes))
-        .route("/admin/v1/state-hash/mark", post(compute_hashes)) // For tools of the previous release.
         .route_layer(from_fn_with_state(OPERATORS, authorize));
     let for_backups = Router::new()
         .route(paths::SNAPSHOT, post(take_snapshot).get(download_snapshot))

@@ -11,7 +11,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::{convert, error, loss_guard::LossGuard};
 use crate::{
-    ledger::{Command, LogTime, Outcome, REPLACE_SET, Setting},
+    ledger::{Command, LogTime, Outcome, Setting},
     raft::{RaftNode, SubmitError, View},
     server::{Batcher, ReadIndexBatcher, monitor::Monitor},
 };
@@ -31,10 +31,7 @@ pub(crate) struct Api {
 fn takes_stock(command: &Command) -> bool {
     matches!(
         command,
-        Command::Reserve { .. }
-            | Command::Purchase { .. }
-            | Command::Sell { .. }
-            | Command::Replace { .. }
+        Command::Reserve { .. } | Command::Purchase { .. } | Command::Sell { .. }
     )
 }
 
@@ -89,10 +86,6 @@ impl Api {
         }
         if self.monitor.status().is_full && commands.iter().any(takes_stock) {
             return Err(error::no_space(view));
-        }
-        let replaces = |command| matches!(command, &Command::Replace { .. });
-        if commands.iter().any(replaces) && self.node.check_known(REPLACE_SET).is_err() {
-            return Err(error::cannot_replace(view));
         }
         self.batcher
             .submit(commands)

@@ -1,4 +1,4 @@
-//! Routes of checkouts. A cluster with an older member answers `404`, as an older leader does.
+//! Routes of checkouts. They answer `404` while a member lacks their command set.
 
 use std::{sync::Arc, time::Duration};
 
@@ -29,9 +29,9 @@ const MAX_STALENESS_MS: u64 = 2_000;
 type Answer = Result<Response, Response>;
 
 /// Only the leader hears from all members.
-pub(super) fn check_known(api: &Api) -> Result<(), Response> {
+fn check_known(api: &Api) -> Result<(), Response> {
     if api.node.is_leader() && api.node.check_known(CHECKOUT_SET).is_err() {
-        let detail = "a member may run an earlier release, which knows no checkouts. Upgrade all nodes of the inventory";
+        let detail = "a member is too old for checkouts. Upgrade all nodes of the inventory";
         let problem = Problem::new(ProblemType::NotFound).detail(detail);
         return Err(ProblemResponse(problem).into_response());
     }

@@ -11,7 +11,7 @@ use inventory_api::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, CommandRequest, CorrectRequest,
     CountRequest, ExtendRequest, InAdvanceRequest, LineRequest, MAX_BATCH_COMMANDS, MAX_LINES,
     MAX_TTL_MS, MIN_TTL_MS, MoveRequest, Outcome, PREFER_HEADER, PurchaseRequest, ReceiveRequest,
-    Refusal, ReplaceRequest, ReservationCommand, ReserveRequest, parse_preference,
+    Refusal, ReservationCommand, ReserveRequest, parse_preference,
 };
 use storefront_service::{JsonText, ProblemResponse, StrictJson, parse_json};
 use storefront_types::{LocationId, Problem, ProblemType, ReservationId};
@@ -21,7 +21,7 @@ use uuid::Uuid;
 
 use super::{api::Api, convert, error};
 use crate::{
-    ledger::{Command, KEEPING_SET, Line, SHELF_SET},
+    ledger::{Command, Line},
     storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
 };
 
@@ -46,16 +46,15 @@ async fn run(api: &Api, status: StatusCode, request: CommandRequest) -> Answer {
     Ok(api.run_command(status, command(request)?).await)
 }
 
-/// The locations that a request prefers. A cluster with an older member knows no preferences.
+/// The locations that a request prefers.
 struct Preference(Option<Vec<LocationId>>);
 
 impl Preference {
-    fn of(api: &Api, headers: &HeaderMap) -> Self {
+    fn of(headers: &HeaderMap) -> Self {
         let header = headers
             .get(PREFER_HEADER)
             .and_then(|value| value.to_str().ok());
-        let preferred = header.and_then(parse_preference);
-        Self(preferred.filter(|_| api.node.check_known(SHELF_SET).is_ok()))
+        Self(header.and_then(parse_preference))
     }
 
     fn apply(&self, command: Command) -> Command {
@@ -68,7 +67,7 @@ impl Preference {
 
 /// Runs a reservation or a purchase.
 pub(super) async fn sell(api: &Api, headers: &HeaderMap, request: CommandRequest) -> Answer {
-    let command = Preference::of(api, headers).apply(command(request)?);
+    let command = Preference::of(headers).apply(command(request)?);
     Ok(api.run_command(StatusCode::CREATED, command).await)
 }
 
@@ -131,18 +130,6 @@ pub(super) fn command(request: CommandRequest) -> Parsed<Command> {
             id: of.id,
             lines: lines(of.lines)?,
             memo: of.memo.map(|memo| memo.0),
-        },
-        // It would release the reservation, and then repeat its first outcome.
-        CommandRequest::Replace(of) if of.id == of.old => {
-            return Err(invalid("id", "must differ from `old`".to_owned()));
-        }
-        CommandRequest::Replace(of) => Command::Replace {
-            old: of.old,
-            id: of.id,
-            lines: lines(of.lines)?,
-            ttl_ms: of.ttl_ms.map(ttl).transpose()?,
-            memo: of.memo.map(|memo| memo.0),
-            preferred: Vec::new(),
         },
         CommandRequest::Confirm(of) => Command::Confirm { id: of.id },
         CommandRequest::Release(of) => Command::Release { id: of.id },
@@ -212,18 +199,6 @@ async fn purchase(
     sell(&api, &headers, CommandRequest::Purchase(body)).await
 }
 
-/// Releases a reservation, and reserves or purchases in its place. Does neither if the old one is
-/// confirmed or unknown.
-#[utoipa::path(post, path = inventory_api::paths::REPLACEMENTS, request_body = ReplaceRequest,
-    responses((status = 201, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal), (status = 422, body = Problem)))]
-async fn replace(
-    State(api): State<Arc<Api>>,
-    headers: HeaderMap,
-    StrictJson(body): Body<ReplaceRequest>,
-) -> Answer {
-    sell(&api, &headers, CommandRequest::Replace(body)).await
-}
-
 /// Confirms a reservation, so that it no longer expires.
 #[utoipa::path(post, path = inventory_api::paths::CONFIRM, params(("id" = ReservationId, Path)),
     responses((status = 200, body = Outcome), (status = 409, body = Refusal), (status = 404, body = Refusal)))]
@@ -276,10 +251,8 @@ async fn acknowledge(
     }
     let ids = body.ids;
     let command = match api.keep_memos_ms {
-        keep_ms @ 1.. if api.node.check_known(KEEPING_SET).is_ok() => {
-            Command::AcknowledgeAndKeep { ids, keep_ms }
-        }
-        _ => Command::Acknowledge { ids },
+        0 => Command::Acknowledge { ids },
+        keep_ms => Command::AcknowledgeAndKeep { ids, keep_ms },
     };
     Ok(api.run_command(StatusCode::OK, command).await)
 }
@@ -337,7 +310,7 @@ async fn batch(
     headers: HeaderMap,
     JsonText(text): JsonText<MAX_BATCH_BODY_BYTES>,
 ) -> Answer {
-    run_batch(text, &api, Preference::of(&api, &headers), false).await
+    run_batch(text, &api, Preference::of(&headers), false).await
 }
 
 /// The same for `orders reconcile`, which sells lost orders again before anybody else may buy.

@@ -52,17 +52,10 @@ pub(super) fn no_space(view: &View) -> Response {
     )
 }
 
-/// The node executed nothing. Released clients know this of the type, and repeat the request.
+/// The node executed nothing. Clients know this of the type, and repeat the request.
 pub(super) fn sales_held(view: &View) -> Response {
     let detail = "the cluster was restored or has lost committed entries, and sells nothing until `orders reconcile` has run";
     let problem = Problem::new(ProblemType::NoLeader).detail(detail);
-    with_leader(ProblemResponse(problem).into_response(), view)
-}
-
-/// Clients do not repeat this one, because they have another way.
-pub(super) fn cannot_replace(view: &View) -> Response {
-    let detail = "a member may run an earlier release. Release the old reservation, and then make the new one";
-    let problem = Problem::new(ProblemType::CommandRefused).detail(detail);
     with_leader(ProblemResponse(problem).into_response(), view)
 }
 
@@ -178,7 +171,12 @@ mod tests {
     use uuid::Uuid;
 
     use super::*;
-    use crate::{ledger::Command, raft::RaftNode, server::Batcher, storage::Peer};
+    use crate::{
+        ledger::{Command, OLDEST_PEER_SET},
+        raft::RaftNode,
+        server::Batcher,
+        storage::Peer,
+    };
 
     #[tokio::test]
     async fn a_new_command_does_not_run_before_all_members_know_it() {
@@ -189,6 +187,11 @@ mod tests {
             node.view().members.get(1).map(drop)
         })
         .await;
+        assert_eq!(node.check_known(OLDEST_PEER_SET), Ok(()));
+        let next = node.check_known(OLDEST_PEER_SET + 1);
+        assert_eq!(next, Err(SubmitError::OldMember));
+
+        node.record_command_set(2, 1);
         let batcher = Batcher::start(node.clone());
         let known = batcher.submit(vec![Command::ComputeHash]).await;
         assert!(known.is_ok(), "{known:?}");

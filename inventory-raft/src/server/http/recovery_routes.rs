@@ -11,7 +11,6 @@ use uuid::Uuid;
 
 use super::{
     api::Api,
-    checkout_routes::check_known,
     convert, error,
     ledger_route::movement,
     query_routes::{Answer, confirmed_cursor, cursor},
@@ -34,7 +33,6 @@ pub(super) async fn raise_watermark(
     State(api): State<Arc<Api>>,
     StrictJson(watermark): StrictJson<Watermark>,
 ) -> Answer {
-    check_known(&api)?;
     if api.node.is_leader() && api.holds_sales() {
         let unchanged = Accepted {
             accepted: true,

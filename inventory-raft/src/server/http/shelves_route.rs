@@ -12,7 +12,7 @@ use super::{
     convert, error,
     query_routes::{Answer, invalid},
 };
-use crate::{clock, ledger::SHELF_SET, storage::limits::MAX_BATCH_BODY_BYTES};
+use crate::{clock, storage::limits::MAX_BATCH_BODY_BYTES};
 
 /// The stock of many SKUs at one moment, with their shortfalls and their unacknowledged sales. Changes
 /// nothing. Linearizable.
@@ -26,7 +26,6 @@ pub(super) async fn shelves(
     }
     let skus: BTreeSet<&Sku> = request.skus.iter().collect();
     api.linearize().await?;
-    let can_correct = api.node.check_known(SHELF_SET).is_ok();
     let as_of = clock::date(api.node.as_of());
     let shelves = {
         let applied = api.node.shared.read();
@@ -42,7 +41,7 @@ pub(super) async fn shelves(
         Shelves {
             items: skus.iter().filter_map(item).collect(),
             unacknowledged: sales.map(|sales| sales.into_iter().map(sale).collect()),
-            can_correct,
+            can_correct: true,
         }
     };
     Ok(error::found(shelves, &api.node.view()))

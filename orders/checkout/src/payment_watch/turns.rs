@@ -10,11 +10,7 @@ use storefront_service::background_context;
 use storefront_types::{ReservationId, Sku};
 use uuid::Uuid;
 
-use crate::{
-    checkout::purchase_lines,
-    digest::hash,
-    ports::{Command, Inventory},
-};
+use crate::{checkout::purchase_lines, digest::hash, ports::Inventory};
 
 pub(super) struct Turns {
     inventory: Arc<dyn Inventory>,
@@ -36,8 +32,10 @@ impl Turns {
             ttl_ms: inventory_api::MIN_TTL_MS,
             memo: None,
         };
-        let command = Command::Reserve(request, Arc::default());
-        let outcome = self.inventory.send(&background_context(), command).await?;
+        let outcome = self
+            .inventory
+            .reserve(&background_context(), request)
+            .await?;
         Ok(outcome.outcome != OutcomeCode::ConflictingDuplicate)
     }
 }

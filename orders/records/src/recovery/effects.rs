@@ -443,11 +443,7 @@ impl Effects {
         let gains = gains.await.map_err(later)?.into_iter();
         let gains = gains.map(|(at, units)| (at, Correction::By { units }));
         let mut corrections: Vec<_> = gains.collect();
-        let shelves = self.inventory.shelves(context, std::slice::from_ref(sku));
-        // An older inventory has no shortfall.
-        if let Some(units) = detail.written_off
-            && shelves.await.map_err(later)?.can_correct
-        {
+        if let Some(units) = detail.written_off {
             let parts = self
                 .plan(context, effect, (sku, units), None, detail)
                 .await?

@@ -168,13 +168,13 @@ impl RewindGuard {
 
     async fn restored_at(&self) -> anyhow::Result<Option<OffsetDateTime>> {
         let placement = self.inventory.placement(&background_context()).await?;
-        Ok(placement.and_then(|placement| placement.restored_at))
+        Ok(placement.restored_at)
     }
 
     async fn log_mark(&self) -> LogMark {
         let inventory = self.inventory.clone().with_deadline(POSITION_DEADLINE);
         let placement = inventory.placement(&background_context()).await;
-        let clock = placement.ok().flatten().and_then(|found| found.log_clock);
+        let clock = placement.ok().and_then(|found| found.log_clock);
         let position = inventory.position_to_store();
         LogMark {
             time: clock.map(|of| OffsetDateTime::UNIX_EPOCH + Duration::from_millis(of.applied_ms)),
@@ -267,11 +267,11 @@ impl RewindGuard {
             return Ok(());
         }
         let mut cursor = None;
-        while let Some(page) = self
-            .inventory
-            .kept_memos(&context, since, cursor.as_deref())
-            .await?
-        {
+        loop {
+            let page = self
+                .inventory
+                .kept_memos(&context, since, cursor.as_deref());
+            let page = page.await?;
             self.record_missing(&page.items).await?;
             cursor = page.next_cursor;
             if cursor.is_none() {

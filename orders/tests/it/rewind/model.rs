@@ -277,7 +277,7 @@ impl World {
         let earlier = BTreeSet::from_iter(before.documents.keys());
         let sells = async || running.inventory.placement(&super::context()).await;
         until("sales", async || {
-            sells().await.unwrap().unwrap().restored_at.is_none()
+            sells().await.unwrap().restored_at.is_none()
         })
         .await;
         self.buy_key().await;

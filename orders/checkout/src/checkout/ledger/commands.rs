@@ -1,28 +1,19 @@
 //! Sends the commands of checkouts to the inventory. Those that wait at the same time share a
 //! request, and each keeps its own id and outcome.
 
-use std::{
-    sync::{
-        Arc,
-        atomic::{AtomicBool, Ordering},
-    },
-    time::Duration,
-};
+use std::{sync::Arc, time::Duration};
 
 use async_trait::async_trait;
 use futures_util::future::join_all;
 use inventory_api::{
     BatchRequest, Checkout, CheckoutLookup, CheckoutOutcome, ClientError, CommandRequest,
-    Consistency, InAdvanceRequest, InventoryClient, Outcome, Reservation, ReservationCommand,
-    ReservationState, Stock,
+    Consistency, InventoryClient, Outcome, Reservation, ReservationCommand, ReservationState,
+    ReserveRequest, Stock,
 };
 use orders_db::{Batcher, DatabaseError, Timing};
 use storefront_types::{CallContext, MAX_PAGE_LIMIT, Page, ReservationId, Sku};
 
-use crate::{
-    checkout::quoting::own_units::LOCAL_TIMEOUT,
-    ports::{Command, Inventory, before_set_5},
-};
+use crate::{checkout::quoting::own_units::LOCAL_TIMEOUT, ports::Inventory};
 
 /// Commands of one request. With usual orders, that is far below the inventory's limit of 1 MiB.
 const MAX_BATCH: usize = 64;
@@ -48,10 +39,8 @@ type Sender<C, T> = Batcher<(CallContext, C), Called<T>>;
 #[derive(Clone)]
 pub struct Commands {
     client: InventoryClient,
-    checkouts: Sender<Checkout, Option<CheckoutOutcome>>,
+    checkouts: Sender<Checkout, CheckoutOutcome>,
     confirmations: Sender<CommandRequest, Outcome>,
-    /// The log says that the inventory is older than this instance.
-    has_warned: Arc<AtomicBool>,
 }
 
 impl Commands {
@@ -60,13 +49,7 @@ impl Commands {
             checkouts: sender(
                 "purchase",
                 &inventory,
-                |client, context, checkouts| async move {
-                    let count = checkouts.len();
-                    Ok(match client.checkouts(&context, checkouts).await? {
-                        Some(outcomes) => outcomes.into_iter().map(Some).collect(),
-                        None => vec![None; count],
-                    })
-                },
+                |client, context, checkouts| async move { client.checkouts(&context, checkouts).await },
             ),
             confirmations: sender(
                 "confirm",
@@ -76,14 +59,6 @@ impl Commands {
                 },
             ),
             client: inventory,
-            has_warned: Arc::default(),
-        }
-    }
-
-    fn client(&self, consistency: Consistency) -> InventoryClient {
-        match consistency {
-            Consistency::Linearizable => self.client.clone(),
-            Consistency::Local => self.client.clone().with_deadline(LOCAL_TIMEOUT),
         }
     }
 }
@@ -117,6 +92,10 @@ where
                 }
                 Err(ClientError::OutcomeUnknown { waited }) => {
                     each(&|| ClientError::OutcomeUnknown { waited })
+                }
+                Err(ClientError::Outdated) => {
+                    tracing::error!(error = %ClientError::Outdated, "checkouts are refused");
+                    each(&|| ClientError::Outdated)
                 }
                 // One invalid or very large command must not fail the others.
                 _ => {
@@ -157,16 +136,8 @@ fn batched<T>(sent: Result<Called<T>, DatabaseError>) -> Called<T> {
 #[async_trait]
 impl Inventory for Commands {
     async fn checkout(&self, context: &CallContext, checkout: Checkout) -> Called<CheckoutOutcome> {
-        let call = (context.clone(), checkout.clone());
-        if let Some(outcome) = batched(self.checkouts.load_within(call, COMMAND_TIMEOUT).await)? {
-            return Ok(outcome);
-        }
-        if !self.has_warned.swap(true, Ordering::Relaxed) {
-            tracing::warn!(
-                "the inventory lacks command set 5, so checkouts are slower and only carts know their keys; upgrade all of its nodes"
-            );
-        }
-        before_set_5::checkout(self, context, &checkout).await
+        let call = (context.clone(), checkout);
+        batched(self.checkouts.load_within(call, COMMAND_TIMEOUT).await)
     }
 
     async fn look_up_checkout(
@@ -174,17 +145,19 @@ impl Inventory for Commands {
         context: &CallContext,
         lookup: &CheckoutLookup,
     ) -> Called<CheckoutOutcome> {
-        let client = self.client(lookup.consistency);
-        match client.look_up_checkout(context, lookup).await? {
-            Some(outcome) => Ok(outcome),
-            None => before_set_5::look_up(self, context, lookup).await,
-        }
+        let client = match lookup.consistency {
+            Consistency::Linearizable => self.client.clone(),
+            Consistency::Local => self.client.clone().with_deadline(LOCAL_TIMEOUT),
+        };
+        client.look_up_checkout(context, lookup).await
     }
 
-    async fn send(&self, context: &CallContext, command: Command) -> Called<Outcome> {
-        let Command::Confirm(id) = command else {
-            return self.send_after(context, &[], command).await;
-        };
+    async fn reserve(&self, context: &CallContext, request: ReserveRequest) -> Called<Outcome> {
+        let commands = vec![CommandRequest::Reserve(request)];
+        last(self.client.batch(context, &BatchRequest { commands }).await)
+    }
+
+    async fn confirm(&self, context: &CallContext, id: ReservationId) -> Called<Outcome> {
         let call = (
             context.clone(),
             CommandRequest::Confirm(ReservationCommand { id }),
@@ -196,38 +169,12 @@ impl Inventory for Commands {
         self.client.release(context, id).await
     }
 
-    async fn send_after(
-        &self,
-        context: &CallContext,
-        allowances: &[InAdvanceRequest],
-        command: Command,
-    ) -> Called<Outcome> {
-        let (command, preferred) = match command {
-            Command::Purchase(request, preferred) => (CommandRequest::Purchase(request), preferred),
-            Command::Reserve(request, preferred) => (CommandRequest::Reserve(request), preferred),
-            Command::Replace(request, preferred) => (CommandRequest::Replace(request), preferred),
-            Command::Confirm(id) => (
-                CommandRequest::Confirm(ReservationCommand { id }),
-                [].into(),
-            ),
-        };
-        let allowances = allowances.iter().cloned().map(CommandRequest::InAdvance);
-        let commands = allowances.chain([command]).collect();
-        let client = self.client.clone().preferring(&preferred);
-        last(client.batch(context, &BatchRequest { commands }).await)
-    }
-
     async fn reservations(
         &self,
         context: &CallContext,
         ids: &[ReservationId],
-        consistency: Consistency,
-    ) -> Result<Vec<Reservation>, ClientError> {
-        let client = self.client(consistency);
-        match consistency {
-            Consistency::Linearizable => client.look_up(context, ids).await,
-            Consistency::Local => client.look_up_locally(context, ids).await,
-        }
+    ) -> Called<Vec<Reservation>> {
+        self.client.look_up(context, ids).await
     }
 
     async fn open_reservations(

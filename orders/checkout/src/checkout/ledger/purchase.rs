@@ -139,7 +139,11 @@ impl LiveServices {
     pub(crate) async fn propose(&self, checkout: Checkout, order: Option<&AcceptedOrder>) -> Step {
         let outcome = match self.checkout(checkout, order).await {
             Ok(outcome) => outcome,
-            Err(ClientError::NotExecuted { .. } | ClientError::Untrusted { .. }) => {
+            Err(
+                ClientError::NotExecuted { .. }
+                | ClientError::Untrusted { .. }
+                | ClientError::Outdated,
+            ) => {
                 return Purchase::Unavailable.into();
             }
             Err(_) => return Purchase::Unknown.into(),

@@ -18,7 +18,7 @@ use uuid::Uuid;
 use crate::{
     cart::{Holds, order_id},
     hold_contacts::UnsavedContacts,
-    ports::{Command, Inventory, Preferred},
+    ports::{Inventory, Preferred},
 };
 
 /// A payment page is open for longer than the inventory holds the units. Stripe wants at least half
@@ -156,9 +156,7 @@ impl LiveServices {
         ids: &[OrderId],
     ) -> Result<Vec<Reservation>, ClientError> {
         let ids: Vec<ReservationId> = ids.iter().map(|id| (*id).into()).collect();
-        self.inventory
-            .reservations(&self.context, &ids, Consistency::Linearizable)
-            .await
+        self.inventory.reservations(&self.context, &ids).await
     }
 
     /// The page that finishes the checkout after the shopper paid.
@@ -178,10 +176,7 @@ impl LiveServices {
     }
 
     pub(super) async fn confirm(&self, id: OrderId) -> Result<OutcomeCode, ClientError> {
-        let outcome = self
-            .inventory
-            .send(&self.context, Command::Confirm(id.into()))
-            .await;
+        let outcome = self.inventory.confirm(&self.context, id.into()).await;
         orders_db::fault::after("confirm");
         let code = outcome?.outcome;
         if code == OutcomeCode::Ok {

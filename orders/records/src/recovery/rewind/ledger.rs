@@ -51,10 +51,9 @@ pub(super) async fn follow(
 ) -> anyhow::Result<()> {
     let context = background_context();
     let mut cursor = None;
-    while let Some(page) = inventory
-        .stock_commands(&context, since, cursor.as_deref())
-        .await?
-    {
+    loop {
+        let page = inventory.stock_commands(&context, since, cursor.as_deref());
+        let page = page.await?;
         let keep = sqlx::query(KEEP_RECEIPTS).bind(Json(&page.items));
         within(keep.execute(sql)).await?;
         for SkuMovement { sku, movement } in &page.items {
