@@ -368,7 +368,6 @@ problem-no_credit_after_withdrawal = der Kunde hat den Vertrag widerrufen, daher
 problem-no_credit_for_sellers = Waren von Verkäufern lassen sich nicht umtauschen oder als Guthaben erstatten; erstatten Sie auf das Zahlungsmittel
 problem-no_money_for_credit = der Shop hat das Geld für diese Artikel nicht und kann daher kein Guthaben geben; erfassen Sie zuerst die Zahlung, oder erstatten Sie ohne Guthaben
 problem-no_credit_from_blocked_card = ein Gutschein, mit dem diese Artikel bezahlt wurden, ist gesperrt, daher kann sein Betrag kein Guthaben werden; entsperren Sie den Gutschein, oder erstatten Sie ohne Guthaben
-problem-credit_needs_upgrade = eine frühere Version von orders läuft noch und würde Guthaben nicht zählen; schließen Sie das Upgrade ab, und versuchen Sie es erneut
 problem-shipping_is_owed = der Kunde hat den Vertrag widerrufen, daher geht der Versand mit dem letzten Artikel zurück
 problem-amount_of_several_sellers = diese Artikel gehören zu mehreren Verkäufern; erstatten Sie für jeden einen eigenen Betrag
 problem-preview_needs_refund = nur eine Stornierung oder Erstattung hat eine Vorschau

@@ -58,8 +58,6 @@ storefront_types::declare_messages! {
         "the shop does not hold the money of these items, so it cannot give store credit; record the payment first, or refund without store credit";
     no_credit_from_blocked_card() =
         "a gift card that paid for these items is blocked, so its money cannot become store credit; unblock the card, or refund without store credit";
-    credit_needs_upgrade() =
-        "an earlier version of orders is still running, and would not count store credit; finish the upgrade, and try again";
     amount_of_several_sellers() =
         "these items belong to several sellers; refund an amount for the items of each one";
     preview_needs_refund() = "only a cancellation or a refund has a preview";

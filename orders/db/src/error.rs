@@ -15,6 +15,10 @@ pub enum DatabaseError {
     NoAnswer { after: Duration },
     #[error("too many calls are waiting for PostgreSQL; try again in a few seconds")]
     Full,
+    #[error(
+        "an `orders` that is too old to run beside this one is connected to PostgreSQL; stop it in all regions, as docs/operate/upgrades.md describes"
+    )]
+    OutdatedInstance,
     #[error("PostgreSQL: {0}")]
     Sql(#[from] sqlx::Error),
 }
@@ -23,7 +27,7 @@ impl DatabaseError {
     /// A retry may succeed. Otherwise, the fault lies in the rows of the statement.
     pub fn is_temporary(&self) -> bool {
         match self {
-            Self::Unavailable | Self::NoAnswer { .. } | Self::Full => true,
+            Self::Unavailable | Self::NoAnswer { .. } | Self::Full | Self::OutdatedInstance => true,
             Self::Sql(sqlx::Error::Database(error)) => !error
                 .code()
                 .is_some_and(|code| OF_A_ROW.iter().any(|class| code.starts_with(class))),

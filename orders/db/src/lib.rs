@@ -9,6 +9,7 @@ pub mod fault;
 mod months;
 mod priority;
 mod timeouts;
+mod upgrade;
 mod wakeups;
 
 use std::{
@@ -64,8 +65,7 @@ const IDLE_MS: &str = "5000";
 /// its locks. The probes of every [`Session`] only notice a client that vanished between statements.
 const NOTICED_WHEN_GONE: [(&str, &str); 1] = [("tcp_user_timeout", "20000")];
 
-/// Tells the other instances which stored data this one can read. Releases up to `2eb37e8e` call their
-/// pool `orders`.
+/// Tells the other instances which stored data this one can read.
 const POOL_NAME: &str = "orders format 4";
 
 /// All calls of this process share one circuit breaker.
@@ -100,14 +100,6 @@ pub fn pool(url: &str) -> Result<Connections, sqlx::Error> {
     Ok(Connections::new(options, session))
 }
 
-/// Returns whether an instance of a release up to `2eb37e8e` is connected. Its jobs keep its pool open.
-pub async fn has_older_instance(sql: impl sqlx::PgExecutor<'_>) -> Result<bool, sqlx::Error> {
-    let is_connected = sqlx::query_scalar(
-        "select exists (select from pg_stat_activity where datname = current_database() and application_name = 'orders')",
-    );
-    is_connected.fetch_one(sql).await
-}
-
 /// The session of a connection outside of the pool, which holds locks for a long time.
 pub fn lasting_session() -> Session {
     Session::new(NOTICED_WHEN_GONE)
@@ -132,6 +124,9 @@ async fn migrate_connecting_within(url: &str, limit: Duration) -> Result<(), Dat
         .await
         .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
     tokio::time::timeout(limit, lasting_session().begin(&mut sql))
+        .await
+        .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
+    tokio::time::timeout(limit, upgrade::refuse_outdated_instances(&mut sql))
         .await
         .map_err(|_| DatabaseError::NoAnswer { after: limit })??;
     migrate_and_close(sql, sqlx::migrate!("../migrations"))

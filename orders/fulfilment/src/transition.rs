@@ -243,7 +243,6 @@ fn problem(refused: &Refused) -> Problem {
             NoCredit::Withdrawal => messages::no_credit_after_withdrawal(),
             NoCredit::SellersGoods => messages::no_credit_for_sellers(),
             NoCredit::NotHeld => messages::no_money_for_credit(),
-            NoCredit::OlderInstance => messages::credit_needs_upgrade(),
             NoCredit::BlockedCard => messages::no_credit_from_blocked_card(),
         }),
         Refused::SeveralSellers => invalid_field("lines", messages::amount_of_several_sellers()).0,

@@ -126,7 +126,6 @@ impl Relay {
     /// Sends events over one PostgreSQL connection, until an error ends it.
     async fn session(&mut self, job: &Job) -> Result<std::convert::Infallible, RelayError> {
         let options: PgConnectOptions = self.url.parse()?;
-        // The trigger `withhold_update` takes `orders outbox` for the relay of an old release.
         let options = options.application_name(&format!("orders relay {}", self.name));
         let mut sql = bounded(PgConnection::connect_with(&options)).await?;
         bounded(lasting_session().begin(&mut sql)).await?;

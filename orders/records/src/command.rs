@@ -532,8 +532,6 @@ pub enum NoCredit {
     SellersGoods,
     /// The shopper has not paid, or has the money already.
     NotHeld,
-    /// An instance of an earlier release would take the credit for a debt of the shop.
-    OlderInstance,
     /// A gift card that paid is blocked, and the credit would make its money spendable again.
     BlockedCard,
 }

@@ -670,17 +670,12 @@ async fn credits_blocked_card(
     is_blocked.bind(cards).fetch_one(sql).await
 }
 
-/// Fails if the money is that of a blocked card, while an instance cannot count store credit, and while
-/// PostgreSQL may have lost some.
+/// Fails if the money is that of a blocked card, and while PostgreSQL may have lost store credit.
 async fn check_credit(
     sql: &mut PgConnection,
     order: &OrderAggregate,
     change: &Change,
 ) -> Result<Decided<()>, sqlx::Error> {
-    if orders_db::has_older_instance(&mut *sql).await? {
-        let refused = Refused::NoCredit(NoCredit::OlderInstance);
-        return Ok(Err(TransitionError::Refused(refused)));
-    }
     let is_compared = sqlx::query_scalar::<_, bool>("select is_compared_with_inventory()");
     if !is_compared.fetch_one(&mut *sql).await? {
         return Ok(Err(DatabaseError::Unavailable.into()));

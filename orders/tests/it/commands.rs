@@ -2,6 +2,8 @@
 
 use std::process::Command;
 
+use sqlx::{Connection, Executor, PgConnection};
+
 use crate::running::{Running, new_guest};
 
 /// Runs `orders`, and expects an exit code and a part of its message.
@@ -55,6 +57,22 @@ async fn outbox_commands_can_be_repeated_and_spare_a_sink_that_works() {
     assert!(asked.contains(r#""unchanged":false"#), "{asked}");
     // Scripts get no question.
     says(&running.database_url, forget, 0, "still sends");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn nothing_is_migrated_while_an_outdated_instance_is_connected() {
+    let url = test_support::database("outdated").await;
+    let mut outdated = PgConnection::connect(&url).await.unwrap();
+    let name = "set application_name = 'orders'";
+    outdated.execute(name).await.unwrap();
+    let line = "reconcile --inventory 127.0.0.1:1 --inventory-plaintext";
+    says(&url, line, 1, "stop it in all regions");
+    let tables = "select count(*) from pg_tables where schemaname = 'public'";
+    let tables = sqlx::query_scalar::<_, i64>(tables).fetch_one(&mut outdated);
+    assert_eq!(tables.await.unwrap(), 0);
+
+    outdated.execute("reset application_name").await.unwrap();
+    orders_db::migrate(&url).await.unwrap();
 }
 
 /// What a person sees who types a command and then the answer to its question.

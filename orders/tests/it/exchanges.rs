@@ -1,7 +1,6 @@
 //! Store credit, the exchanges that it pays for, and the time in which shoppers can request a return.
 
 use serde_json::{Value, json};
-use sqlx::Executor;
 use storefront_token::Permission;
 use test_support::{Request, ServiceProcess, Shopper, Staff, eventually, until};
 
@@ -205,7 +204,7 @@ fn credit_lamp(staff: &Staff, order: &str) -> Request {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn store_credit_waits_for_the_upgrade_and_reaches_only_its_customer() {
+async fn store_credit_reaches_only_its_customer() {
     let (shop, orders) = Shop::open(10, LONG_MS).await;
     let running = &shop.running;
     let staff = as_owner(&orders);
@@ -215,12 +214,6 @@ async fn store_credit_waits_for_the_upgrade_and_reaches_only_its_customer() {
     orders.settle().await;
     ship(&staff, &order).await;
 
-    let mut older = running.sql().await;
-    let released = "set application_name = 'orders'";
-    older.execute(released).await.unwrap();
-    let refused = credit_lamp(&staff, &order).new_key().await;
-    refused.expect(409).has("credit_needs_upgrade");
-    older.execute("reset application_name").await.unwrap();
     let support = as_staff(
         &orders,
         &[Permission::Orders, Permission::Refunds, Permission::Sales],
@@ -254,16 +247,6 @@ async fn store_credit_waits_for_the_upgrade_and_reaches_only_its_customer() {
     let spender = shop.shopper(&orders, 2).await;
     with_code(&spender, code).await;
     assert_eq!(quote(&spender, "DE").await["to_pay"]["amount"], 2_000);
-
-    // After a rollback, the order seems to owe its store credit.
-    older.execute(released).await.unwrap();
-    let pay_back = sqlx::query(
-        r#"insert into order_transition (order_id, version, status, change, actor)
-           values ($1::uuid, 99, 'shipped', '{"kind": "paid_back", "amount": 2000}', 'staff')"#,
-    );
-    let refused = pay_back.bind(&order).execute(&mut older).await;
-    assert!(refused.unwrap_err().to_string().contains("store credit"));
-    older.execute("reset application_name").await.unwrap();
 
     let said =
         json!({"lines": units("LAMP", 1), "name": "Ada", "contact": {"email": "ada@example.org"}});

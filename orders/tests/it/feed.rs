@@ -269,27 +269,10 @@ async fn a_cursor_expires_only_if_a_later_event_is_deleted() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn an_update_never_waits_for_the_relay_of_a_release() {
+async fn events_that_were_parked_for_their_type_go_out_once_a_relay_knows_it() {
     let (running, mut orders) = Running::with_stock().await;
     let id = new_guest(&orders).buy(&[("LAMP", 1)]).await;
-    let owner = as_owner(&orders);
-    let mut released = running.sql().await;
-    released
-        .execute("set application_name = 'orders outbox redis:us'")
-        .await
-        .unwrap();
-    let tagged = edit(&owner, &format!("orders/{id}"), json!({"tags": ["vip"]})).await;
-    tagged.expect(200);
-    released.close().await.unwrap();
-    act(&owner, &id, "pay", json!({})).await.expect(200);
-    let events = follow(&owner, &mut String::new(), "", 3).await;
-    assert_eq!(events[1]["type"], UPDATED);
-    assert_eq!(
-        running.until_events(2).await,
-        [events[0].clone(), events[2].clone()]
-    );
-
-    // What such a relay has parked goes out without an operator.
+    running.until_event_of(&id).await;
     orders.kill();
     running
         .execute(
