@@ -14,11 +14,11 @@
 mod breakdown;
 mod charges;
 mod digital;
+mod legacy;
 mod locations;
 mod payment;
 mod pick_up;
 mod refunds;
-mod released_refunds;
 mod return_window;
 mod store_credit;
 mod sub_orders;
