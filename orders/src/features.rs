@@ -227,7 +227,6 @@ impl Features {
     }
 }
 
-#[allow(deprecated, reason = "a literal needs all fields")]
 fn checkouts(
     args: &ServeArgs,
     orders: LiveOrders,
@@ -283,10 +282,7 @@ fn checkouts(
         needs_payment_method: true,
         language: None,
         time_zone: None,
-        follows_attempt: false,
         asked_at_ms: None,
-        only_attempt: None,
-        last_ended: None,
         responds_async: false,
         wants_news: false,
     }

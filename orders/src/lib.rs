@@ -16,19 +16,7 @@ mod serve;
 mod shop_provider;
 mod webhook;
 
-pub use archive::{ArchiveArgs, archive};
-pub use check_inventory::CheckInventoryArgs;
-pub use config::{Command, Config, ReconcileArgs, ResumeArgs, ServeArgs};
-pub use orders_finance::{LedgerArgs, compare_ledger};
-pub use orders_outbox::{EventArgs, KafkaSecurityArgs, OutboxArgs, event_schemas, outbox_tool};
-pub use orders_payments::{
-    CaptureTime, CheckArgs, PaymentArgs, ProviderName, SandboxArgs, check_payments, serve_sandbox,
-};
-pub use orders_pricing as pricing;
-pub use orders_records::Output;
-pub use reconcile::run_once;
+pub use config::{Config, ServeArgs};
+pub use orders_outbox::event_schemas;
 pub use routes::{admin_openapi, openapi};
-#[doc(hidden)]
 pub use serve::assemble;
-pub use serve::serve;
-pub use shop_provider::PaymentProviderArgs;

@@ -3,11 +3,19 @@
 use std::process::ExitCode;
 
 use anyhow::anyhow;
+use orders_finance::compare_ledger;
+use orders_outbox::outbox_tool;
+use orders_payments::{check_payments, serve_sandbox};
 use storefront_service::{Instance, end_with_closed_output};
 
 use crate::{
-    Command, Config, archive, check_inventory::check_inventory, check_payments, compare_ledger,
-    outbox_tool, resume::resume, run_once, serve, serve_sandbox, shop_provider,
+    archive::archive,
+    check_inventory::check_inventory,
+    config::{Command, Config},
+    reconcile::run_once,
+    resume::resume,
+    serve::serve,
+    shop_provider,
 };
 
 #[tokio::main]

@@ -125,7 +125,6 @@ impl Shop {
         self.instances.lock().unwrap()[instance] = Some((process, checkouts));
     }
 
-    #[allow(deprecated, reason = "a literal needs all fields")]
     fn checkouts(self: &Arc<Self>, process: &Process) -> Checkouts {
         let region = process.region();
         let redis = process.connect(Store::Redis(region), &self.redis[region as usize]);
@@ -177,10 +176,7 @@ impl Shop {
             needs_payment_method: true,
             language: None,
             time_zone: None,
-            follows_attempt: false,
             asked_at_ms: None,
-            only_attempt: None,
-            last_ended: None,
             responds_async: false,
             wants_news: false,
         }

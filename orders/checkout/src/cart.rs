@@ -40,7 +40,7 @@ pub(crate) use line::CartLine;
 #[cfg(test)]
 pub(crate) use line::tests;
 pub(crate) use merge::Register;
-pub(crate) use named::{Hint, NO_CART, NamedCheckout, Names};
+pub(crate) use named::{Hint, NO_CART, Names};
 pub(crate) use rates::{QuotedRates, StoredRates};
 pub(crate) use record::{CartQuote, Decision, Registered, Shortage, ShownPrice};
 pub use record::{CartRecord, Units, WantedCurrency};

@@ -32,7 +32,6 @@ pub(crate) fn outcome(result: &Result<Bought, NotBought>) -> &'static str {
         NotBought::Declined(_) => "declined",
         NotBought::GivenUp
         | NotBought::TooLate { .. }
-        | NotBought::Superseded
         | NotBought::CartMoved
         | NotBought::PaidTooLate => "given_up",
         NotBought::ActionNeeded(_) | NotBought::PaymentPending => "payment_pending",
@@ -229,7 +228,7 @@ pub fn not_bought(reason: NotBought) -> ProblemResponse {
         NotBought::Stale => {
             unavailable("this attempt came too late to be decided, or the inventory is full; repeat the same request")
         }
-        NotBought::GivenUp | NotBought::Superseded => {
+        NotBought::GivenUp => {
             let detail = "this request buys nothing, because its payment has ended, or the shopper has changed or confirmed the cart since; show the current cart, and check out with a new key";
             problem(ProblemType::CheckoutGivenUp, detail.into()).into()
         }

@@ -32,8 +32,6 @@ pub use batcher::{Batched, Batcher, Timing};
 pub use connections::Connections;
 pub use error::DatabaseError;
 pub use months::{keep_months_ahead, make_months};
-#[expect(deprecated, reason = "released items keep their paths")]
-pub use priority::{RunningCheckout, give_way};
 pub use priority::{after_sale, low_priority};
 pub use timeouts::scaled;
 pub use wakeups::{Wakeup, wake_jobs};

@@ -32,24 +32,6 @@ fn as_job<F: Future>(work: F) -> impl Future<Output = F::Output> {
     AFTER_SALE.scope(Caller::Job, work)
 }
 
-#[deprecated(note = "open checkouts slow no other work; remove its use")]
-pub struct RunningCheckout(());
-
-#[expect(deprecated, reason = "its own methods")]
-impl RunningCheckout {
-    pub fn begin() -> Self {
-        Self(())
-    }
-}
-
-#[expect(deprecated, reason = "its own methods")]
-impl Drop for RunningCheckout {
-    fn drop(&mut self) {}
-}
-
-#[deprecated(note = "it returns at once; remove the call")]
-pub async fn give_way() {}
-
 /// Like [`after_sale`], for a job. Its calls also have a longer deadline.
 pub fn low_priority<S, W>(work: impl Fn(S, Job) -> W) -> impl Fn(S, Job) -> BoxFuture<'static, ()>
 where

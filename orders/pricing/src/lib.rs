@@ -66,6 +66,3 @@ pub use tax_basis::{Jurisdiction, TaxBasis, TaxCertificate};
 pub use payment_method::{Terms, Wanted, WaysToPay};
 
 pub use calculation::{PricingError, quote, quote_with_rates};
-
-#[deprecated = "renamed to `DiscountReason`"]
-pub type Reason = DiscountReason;

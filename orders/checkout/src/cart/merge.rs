@@ -198,7 +198,6 @@ impl CartRecord {
             .emptied
             .or(row.emptied)
             .filter(|id| *id != merged.id || merged.lines.is_empty());
-        merged.refusal = lead.refusal.clone().or(other.refusal.clone());
         merged.registered = self.registered.clone().or(row.registered.clone());
         let drafts = [&self.draft, &row.draft].into_iter().flatten();
         merged.draft = drafts.max_by_key(|draft| draft.version).cloned();

@@ -76,8 +76,6 @@ pub struct CartRecord {
     /// and would take a repeated request for a new one without them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub checkouts: Arc<Vec<NamedCheckout>>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub refusal: Option<Refusal>,
     /// Codes of discounts, as the shopper entered them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub codes: Vec<String>,
@@ -133,13 +131,6 @@ pub struct Shortage {
     pub sku: Sku,
     pub requested: u64,
     pub available: u64,
-}
-
-/// The last refused cart. Only released versions read and write it.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Refusal {
-    cart: OrderId,
-    lines: Vec<Shortage>,
 }
 
 /// The most that a checkout without a quote may charge.
@@ -210,7 +201,6 @@ impl Default for CartRecord {
             priced_at: 0,
             checked_at: 0,
             checkouts: Arc::default(),
-            refusal: None,
             codes: Vec::new(),
             gift_cards: Vec::new(),
             quote: None,

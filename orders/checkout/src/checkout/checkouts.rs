@@ -16,10 +16,7 @@ use super::{
     quoting::quotes::{NoQuote, Quotes},
 };
 use crate::{
-    cart::{
-        CartError, CartLine, CartRecord, Carts, Decision, NamedCheckout, Owner, Shortage,
-        TooMuchHeld,
-    },
+    cart::{CartError, CartLine, CartRecord, Carts, Decision, Owner, Shortage, TooMuchHeld},
     ports::{Orders, Prices},
 };
 
@@ -45,14 +42,8 @@ pub struct Checkouts {
     pub language: Option<Arc<str>>,
     /// The shop's time zone at the time of the request.
     pub time_zone: Option<texts::zone::Zone>,
-    #[deprecated = "has no effect: the inventory fences earlier attempts"]
-    pub follows_attempt: bool,
     /// When the edge got the request, by this instance's clock. A released edge does not say.
     pub asked_at_ms: Option<i64>,
-    #[deprecated = "has no effect: the inventory fences earlier attempts"]
-    pub only_attempt: Option<NamedCheckout>,
-    #[deprecated = "has no effect: the inventory chooses the id"]
-    pub last_ended: Option<OrderId>,
     /// The client does not wait until PostgreSQL has the order.
     pub responds_async: bool,
     /// The shopper asks for the newsletter.
@@ -135,8 +126,6 @@ pub enum NotBought {
     Stale,
     /// The shopper has another cart or a later confirmation now, or the hold has ended.
     GivenUp,
-    /// No checkout returns this any more; see [`Self::GivenUp`].
-    Superseded,
     /// A sign-in, a merge or the ninth hold has closed the id of the cart.
     CartMoved,
     PaymentPending,

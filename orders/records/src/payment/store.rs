@@ -224,21 +224,6 @@ impl PaymentStore {
         Ok(within(found).await?.is_some())
     }
 
-    #[deprecated(note = "a crash would lose the event; call `take_event` after handling it")]
-    pub async fn give_event_back(&self, provider: &str, id: &str) -> Result<(), DatabaseError> {
-        within(async {
-            sqlx::query!(
-                "delete from payment_event where provider = $1 and id = $2",
-                provider,
-                id
-            )
-            .execute(&self.sql)
-            .await
-        })
-        .await
-        .map(|_| ())
-    }
-
     /// Deletes expired event ids, and returns their number.
     pub async fn forget_events(&self) -> Result<u64, DatabaseError> {
         let deleted = within(async {
