@@ -273,17 +273,11 @@ fn checkouts(
             shop_url: args.shop_url.trim_end_matches('/').into(),
             context: background_context(),
             holds,
-            network: None,
             preferred: Arc::default(),
             allowances: Vec::new(),
         },
         price_valid: args.price_valid(),
         has_order_limits: true,
         needs_payment_method: true,
-        language: None,
-        time_zone: None,
-        asked_at_ms: None,
-        responds_async: false,
-        wants_news: false,
     }
 }

@@ -5,7 +5,7 @@ use std::{sync::Arc, time::Duration};
 
 use inventory_api::ReservationState;
 use orders_api::CheckoutRequest;
-use orders_checkout::{Bought, Checkouts, Clock, NotBought, Owner, WantedCurrency};
+use orders_checkout::{Bought, CheckoutCall, Checkouts, Clock, NotBought, Owner, WantedCurrency};
 use orders_payments::PaymentState;
 use serde_json::{Value, from_value, json};
 use storefront_token::Claims;
@@ -59,7 +59,7 @@ impl FarShopper {
         let (_, checkouts) = self.shop.instance(instance);
         let began = world.elapsed();
         let result = step(
-            checkouts.for_shopper(&self.claims),
+            checkouts.for_shopper(&self.claims, None),
             Owner::from(&self.claims),
         )
         .await;
@@ -109,10 +109,13 @@ impl FarShopper {
         request: &CheckoutRequest,
         is_async: bool,
     ) -> (Result<Bought, NotBought>, u64) {
-        self.count(0, async |mut checkouts, owner| {
-            checkouts.responds_async = is_async;
-            checkouts.asked_at_ms = Some(self.shop.world.now_ms());
-            checkouts.run(&owner, None, request.clone()).await
+        self.count(0, async |checkouts, owner| {
+            let call = CheckoutCall {
+                responds_async: is_async,
+                asked_at_ms: Some(self.shop.world.now_ms()),
+                ..CheckoutCall::new(&owner, None, request.clone())
+            };
+            checkouts.run(call).await
         })
         .await
     }
@@ -178,7 +181,9 @@ async fn a_retry_needs_no_crossing_for_its_codes() {
         let attempt = async |checkouts: Checkouts, owner| {
             let key = "repeated".parse().unwrap();
             let request = from_value(request.clone()).unwrap();
-            checkouts.run(&owner, Some(key), request).await
+            checkouts
+                .run(CheckoutCall::new(&owner, Some(key), request))
+                .await
         };
         let disconnect = Duration::from_millis(ROUND_TRIP_MS / 4);
         let first = timeout(disconnect, shopper.count(0, attempt)).await;

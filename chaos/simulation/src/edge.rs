@@ -20,9 +20,9 @@ const CART_TIMEOUT: Duration = Duration::from_secs(4);
 /// A circuit breaker stays open for up to this time after its fault.
 pub(crate) const BREAKER_MS: u64 = 2_000;
 
-/// What an instance of `orders` does for a request.
+/// What an instance of `orders` does for a request that the edge got at a time.
 pub(crate) type Handler<T> =
-    Arc<dyn Fn(Checkouts) -> BoxFuture<'static, (StatusCode, T)> + Send + Sync>;
+    Arc<dyn Fn(Checkouts, i64) -> BoxFuture<'static, (StatusCode, T)> + Send + Sync>;
 
 pub(crate) struct Response<T> {
     pub(crate) status: StatusCode,
@@ -79,17 +79,16 @@ async fn ask<T: Send + 'static>(
     handler: &Handler<T>,
 ) -> Result<Response<T>, NoResponse> {
     let world = &shop.world;
-    let (process, mut checkouts) = shop.instance(instance);
+    let (process, checkouts) = shop.instance(instance);
     if process.is_dead() || world.has(Kind::Unreachable(instance)) {
         return Err(NoResponse(Reached::Unsent));
     }
-    checkouts.asked_at_ms = Some(asked_at_ms);
     let handler = handler.clone();
     let running = process.clone();
     // The instance goes on without its client.
     let mut work = tokio::spawn(async move {
         running.runs().await;
-        let response = handler(checkouts).await;
+        let response = handler(checkouts, asked_at_ms).await;
         running.runs().await;
         response
     });

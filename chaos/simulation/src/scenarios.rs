@@ -7,8 +7,8 @@ use std::{sync::Arc, time::Duration};
 use http::StatusCode;
 use orders_api::{Cart, CheckoutRequest};
 use orders_checkout::{
-    Bought, CartError, CartRows, Checkouts, Clock, NotBought, Owner, PreparedJoin, WantedCurrency,
-    respond,
+    Bought, CartError, CartRows, CheckoutCall, Checkouts, Clock, NotBought, Owner, PreparedJoin,
+    WantedCurrency, respond,
 };
 use serde_json::json;
 use storefront_tls::failover::Repeat;
@@ -23,7 +23,7 @@ use crate::{
     provider::GOOD_CARD,
     redis::Data,
     shop::{Shop, name_of},
-    shopper::handler,
+    shopper::{handler, timed_handler},
     world::World,
 };
 
@@ -89,7 +89,7 @@ impl Guest {
     fn at(&self, instance: usize) -> (Checkouts, Owner) {
         let (_, checkouts) = self.shop.instance(instance);
         (
-            checkouts.for_shopper(&self.claims),
+            checkouts.for_shopper(&self.claims, None),
             Owner::from(&self.claims),
         )
     }
@@ -124,9 +124,12 @@ impl Guest {
     }
 
     async fn attempt(&self, instance: usize, asked_at_ms: i64) -> Result<Bought, NotBought> {
-        let (mut checkouts, owner) = self.at(instance);
-        checkouts.asked_at_ms = Some(asked_at_ms);
-        checkouts.run(&owner, "k".parse().ok(), by_card()).await
+        let (checkouts, owner) = self.at(instance);
+        let call = CheckoutCall {
+            asked_at_ms: Some(asked_at_ms),
+            ..CheckoutCall::new(&owner, "k".parse().ok(), by_card())
+        };
+        checkouts.run(call).await
     }
 }
 
@@ -152,7 +155,7 @@ async fn a_request_buys_the_last_shown_cart_after_another_region_has_shown_none(
             ..by_card()
         };
         let (home, owner) = guest.at(0);
-        let bought = home.run(&owner, key, request).await;
+        let bought = home.run(CheckoutCall::new(&owner, key, request)).await;
         let (Bought::Placed(order) | Bought::Accepted(order)) = bought.unwrap();
         assert_eq!(Some(order.id), cart.id);
         assert_eq!(order.lines[0].sku.as_str(), "sofa");
@@ -353,7 +356,7 @@ async fn the_older_cart_stays_buyable_if_the_guest_buys_right_before_the_sign_in
     // The guest's key belongs to the account now.
     let (checkouts, owner) = account.at(0);
     checkouts
-        .run(&owner, "l".parse().ok(), by_card())
+        .run(CheckoutCall::new(&owner, "l".parse().ok(), by_card()))
         .await
         .unwrap();
 }
@@ -514,17 +517,24 @@ async fn the_edge_retries_no_abandoned_checkout_on_a_changed_cart() {
     world.wait_until(15_000).await;
     let cart_id = guest.add(0, "cup").await.id;
     world.wait_until(17_100).await;
-    let handler = handler(&guest.claims, move |checkouts, owner| async move {
-        let request = CheckoutRequest {
-            cart_id,
-            ..by_card()
-        };
-        let status = match respond(checkouts.run(&owner, None, request).await) {
-            Ok(response) => response.status(),
-            Err(problem) => problem.0.status.try_into().unwrap(),
-        };
-        (status, ())
-    });
+    let handler = timed_handler(
+        &guest.claims,
+        move |checkouts, owner, asked_at_ms| async move {
+            let request = CheckoutRequest {
+                cart_id,
+                ..by_card()
+            };
+            let call = CheckoutCall {
+                asked_at_ms: Some(asked_at_ms),
+                ..CheckoutCall::new(&owner, None, request)
+            };
+            let status = match respond(checkouts.run(call).await) {
+                Ok(response) => response.status(),
+                Err(problem) => problem.0.status.try_into().unwrap(),
+            };
+            (status, ())
+        },
+    );
     tokio::spawn(edge::checkout(guest.shop.clone(), handler));
     world.wait_until(18_300).await;
     guest.add(2, "lamp").await;
@@ -731,7 +741,9 @@ async fn units_that_an_older_copy_brings_back_need_a_confirmation() {
     assert_eq!(guest.buy(0).await, order);
     guest.shop.world.wait_until(30_000).await;
     let (home, owner) = guest.at(0);
-    let refused = home.run(&owner, "new".parse().ok(), by_card()).await;
+    let refused = home
+        .run(CheckoutCall::new(&owner, "new".parse().ok(), by_card()))
+        .await;
     assert!(
         matches!(refused, Err(NotBought::PriceChanged { .. })),
         "{refused:?}"

@@ -168,17 +168,11 @@ impl Shop {
                 hold: QUARTER_HOUR,
                 shop_url: "https://shop.example".into(),
                 context: background_context(),
-                network: None,
             },
             carts,
             price_valid: QUARTER_HOUR,
             has_order_limits: true,
             needs_payment_method: true,
-            language: None,
-            time_zone: None,
-            asked_at_ms: None,
-            responds_async: false,
-            wants_news: false,
         }
     }
 

@@ -87,8 +87,22 @@ pub(crate) fn handler<T, F>(
 where
     F: Future<Output = (StatusCode, T)> + Send + 'static,
 {
+    timed_handler(claims, move |checkouts, owner, _| handle(checkouts, owner))
+}
+
+/// Like [`handler`], with the time at which the edge got the request.
+pub(crate) fn timed_handler<T, F>(
+    claims: &Claims,
+    handle: impl Fn(Checkouts, Owner, i64) -> F + Send + Sync + 'static,
+) -> Handler<T>
+where
+    F: Future<Output = (StatusCode, T)> + Send + 'static,
+{
     let claims = claims.clone();
-    Arc::new(move |checkouts| handle(checkouts.for_shopper(&claims), Owner::from(&claims)).boxed())
+    Arc::new(move |checkouts, asked_at_ms| {
+        let checkouts = checkouts.for_shopper(&claims, Some(asked_at_ms));
+        handle(checkouts, Owner::from(&claims), asked_at_ms).boxed()
+    })
 }
 
 fn changed(sku: &str, edit: Edit, durability: Durability) -> Step {

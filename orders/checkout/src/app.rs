@@ -30,9 +30,12 @@ impl App {
         claims: &Claims,
         headers: &HeaderMap,
     ) -> Checkouts {
-        let mut checkouts = self.checkouts.with_context(context);
-        let asked_at = headers.get(ASKED_AT_HEADER);
-        checkouts.asked_at_ms = asked_at.and_then(|at| at.to_str().ok()?.parse().ok());
-        checkouts.for_shopper(claims)
+        let checkouts = self.checkouts.with_context(context);
+        checkouts.for_shopper(claims, asked_at_ms(headers))
     }
+}
+
+/// When the edge got the request.
+pub(crate) fn asked_at_ms(headers: &HeaderMap) -> Option<i64> {
+    headers.get(ASKED_AT_HEADER)?.to_str().ok()?.parse().ok()
 }

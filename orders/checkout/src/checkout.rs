@@ -9,7 +9,7 @@ mod shopping;
 mod steps;
 mod withdrawal;
 
-pub use checkouts::{Bought, Checkouts, NotBought};
+pub use checkouts::{Bought, CheckoutCall, Checkouts, NotBought};
 pub use ledger::{
     acknowledger::Acknowledger,
     commands::Commands,

@@ -24,9 +24,10 @@ pub use cart::{
     SystemClock, Units, WantedCurrency, successor,
 };
 pub use checkout::{
-    Acknowledger, Bought, Checkouts, Commands, Finished, ForwardedPurchase, ForwardedResult,
-    Forwarder, Found, KnownCustomers, LiveForwarder, LiveOrders, LiveServices, NotBought,
-    NotForwarded, OwnUnits, PreparedJoin, Quotes, Refused, destination, lines, purchase_lines,
+    Acknowledger, Bought, CheckoutCall, Checkouts, Commands, Finished, ForwardedPurchase,
+    ForwardedResult, Forwarder, Found, KnownCustomers, LiveForwarder, LiveOrders, LiveServices,
+    NotBought, NotForwarded, OwnUnits, PreparedJoin, Quotes, Refused, destination, lines,
+    purchase_lines,
 };
 pub use hold_contacts::{HoldContacts, UnsavedContacts, erase_hold_contacts};
 pub use jobs::{start_early_jobs, start_early_payment_jobs, start_jobs};

@@ -50,7 +50,6 @@ impl App {
         checkouts.services.payments = Payments::new(None);
         checkouts.has_order_limits = false;
         checkouts.needs_payment_method = false;
-        checkouts.time_zone = Some(self.business.zone());
         checkouts
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use orders_api::{CheckoutQuote, CheckoutRequest};
-use orders_checkout::{Bought, Clock, NotBought, WantedCurrency};
+use orders_checkout::{Bought, CheckoutCall, Clock, NotBought, WantedCurrency};
 use orders_payments::PaymentState;
 use serde_json::{from_value, json};
 use storefront_types::{CallContext, OrderId, ReservationId, ShopperId, Sku};
@@ -50,7 +50,9 @@ impl Guest {
     async fn send(&self, key: &str, request: CheckoutRequest) -> Result<Bought, NotBought> {
         sleep(Duration::from_millis(5)).await;
         let (checkouts, owner) = self.at(0);
-        checkouts.run(&owner, key.parse().ok(), request).await
+        checkouts
+            .run(CheckoutCall::new(&owner, key.parse().ok(), request))
+            .await
     }
 
     async fn quote(&self, method: Option<&str>) -> CheckoutQuote {

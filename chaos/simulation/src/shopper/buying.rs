@@ -6,7 +6,7 @@ use std::time::Duration;
 use guarantees::confirmed::Terms;
 use http::StatusCode;
 use orders_api::{Address, CheckoutQuote, CheckoutRequest, Contact, QuoteRequest};
-use orders_checkout::{Bought, NotBought, WantedCurrency, respond};
+use orders_checkout::{Bought, CheckoutCall, NotBought, WantedCurrency, respond};
 use orders_payments::PaymentState;
 use serde_json::json;
 use storefront_tls::failover::Repeat;
@@ -14,7 +14,7 @@ use storefront_types::{CallContext, IdempotencyKey, RequestId};
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;
 
-use super::{Shopper, handler, units};
+use super::{Shopper, handler, timed_handler, units};
 use crate::{
     edge,
     faults::BUSY_MS,
@@ -295,12 +295,16 @@ impl Shopper {
         };
         let responds_async = world.percent(40);
         let sent = request.clone();
-        let handler = handler(&request.claims, move |checkouts, owner| {
-            let mut checkouts = checkouts.with_context(context.clone());
-            checkouts.responds_async = responds_async;
+        let handler = timed_handler(&request.claims, move |checkouts, owner, asked_at_ms| {
+            let checkouts = checkouts.with_context(context.clone());
             let Request { key, body, .. } = sent.clone();
+            let call = CheckoutCall {
+                responds_async,
+                asked_at_ms: Some(asked_at_ms),
+                ..CheckoutCall::new(&owner, key, body)
+            };
             async move {
-                let result = checkouts.run(&owner, key, body).await;
+                let result = checkouts.run(call).await;
                 let status = match respond(result.clone()) {
                     Ok(response) => response.status(),
                     Err(problem) => problem.0.status.try_into().unwrap(),

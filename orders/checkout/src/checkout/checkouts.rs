@@ -2,10 +2,13 @@
 
 use std::{sync::Arc, time::Duration};
 
-use orders_api::{CheckoutQuote, DraftRefusal, Order, OrderStatus, PartGoods, RatesSource};
+use orders_api::{
+    CheckoutQuote, CheckoutRequest, DraftRefusal, Order, OrderStatus, PartGoods, RatesSource,
+};
 use orders_records::NewOrder;
 use storefront_token::{Claims, Kind};
-use storefront_types::{CallContext, OrderId, Problem};
+use storefront_types::{CallContext, IdempotencyKey, OrderId, Problem};
+use texts::zone::Zone;
 
 use super::{
     ledger::{
@@ -38,16 +41,41 @@ pub struct Checkouts {
     pub has_order_limits: bool,
     /// Staff can take an order without saying how it is paid.
     pub needs_payment_method: bool,
-    /// The language of the request.
+}
+
+/// One request to buy a cart.
+#[derive(Clone)]
+pub struct CheckoutCall {
+    pub owner: Owner,
+    pub key: Option<IdempotencyKey>,
+    pub request: CheckoutRequest,
+    /// When the edge got the request, by this instance's clock. By default, now.
+    pub asked_at_ms: Option<i64>,
+    /// A pseudonym of the shopper's network address, if the edge sent one.
+    pub network: Option<Arc<str>>,
     pub language: Option<Arc<str>>,
     /// The shop's time zone at the time of the request.
-    pub time_zone: Option<texts::zone::Zone>,
-    /// When the edge got the request, by this instance's clock. A released edge does not say.
-    pub asked_at_ms: Option<i64>,
+    pub time_zone: Option<Zone>,
     /// The client does not wait until PostgreSQL has the order.
     pub responds_async: bool,
     /// The shopper asks for the newsletter.
     pub wants_news: bool,
+}
+
+impl CheckoutCall {
+    pub fn new(owner: &Owner, key: Option<IdempotencyKey>, request: CheckoutRequest) -> Self {
+        Self {
+            owner: owner.clone(),
+            key,
+            request,
+            asked_at_ms: None,
+            network: None,
+            language: None,
+            time_zone: None,
+            responds_async: false,
+            wants_news: false,
+        }
+    }
 }
 
 /// The order that this checkout or an earlier one made.
@@ -168,10 +196,10 @@ impl Checkouts {
     }
 
     /// For a request that a shopper sent. For a signed-in one, prices contain the discounts for
-    /// customers.
-    pub fn for_shopper(mut self, claims: &Claims) -> Self {
+    /// customers. For `asked_at_ms`, see [`CheckoutCall::asked_at_ms`].
+    pub fn for_shopper(mut self, claims: &Claims, asked_at_ms: Option<i64>) -> Self {
         self.quotes.customer = (claims.kind == Kind::Shopper).then_some(claims.sub);
-        self.carts.begin_shopper_request(self.asked_at_ms);
+        self.carts.begin_shopper_request(asked_at_ms);
         self.carts.recent_guest = claims.recent_guest(self.carts.clock.date());
         self
     }
@@ -227,15 +255,16 @@ impl Checkouts {
                     reference,
                 };
                 // Without PostgreSQL, the recovery of orders records it later.
-                self.record(new).await;
+                self.record(new, false).await;
                 Finished::Sold
             }
             finished => finished,
         }
     }
 
-    /// Writes an accepted order to PostgreSQL, and takes its payment.
-    pub async fn record(&self, order: NewOrder) -> Bought {
+    /// Writes an accepted order to PostgreSQL, and takes its payment. With `responds_async`, does
+    /// not wait for that.
+    pub(crate) async fn record(&self, order: NewOrder, responds_async: bool) -> Bought {
         let mut shown = order.content.show(order.id, OrderStatus::Accepted);
         let orders = self.orders.clone();
         let recorded = async move {
@@ -244,7 +273,7 @@ impl Checkouts {
                 tracing::debug!(%error, order = %id, "PostgreSQL gets an accepted order later");
             })
         };
-        if self.responds_async {
+        if responds_async {
             // The recorder's queue bounds these tasks, and the recovery records what they miss.
             tokio::spawn(recorded);
         } else if recorded.await.is_ok() {

@@ -128,7 +128,7 @@ impl Checkouts {
                 content: order,
                 reference: None,
             };
-            return match Box::pin(self.record(new)).await {
+            return match Box::pin(self.record(new, false)).await {
                 Bought::Placed(order) => Found::Recorded(order),
                 Bought::Accepted(order) => Found::Accepted(order),
             };

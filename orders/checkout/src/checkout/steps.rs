@@ -18,17 +18,16 @@ mod request;
 mod status;
 
 use inventory_api::Consistency;
-use orders_api::CheckoutRequest;
-use storefront_types::{IdempotencyKey, Problem};
+use storefront_types::Problem;
 
 use self::{propose::Refusal, request::Asked};
 use super::{
-    checkouts::{CHECK_AFTER_S, Checkouts, NotBought, Outcome},
+    checkouts::{CHECK_AFTER_S, CheckoutCall, Checkouts, NotBought, Outcome},
     ledger::purchase::Service,
     quoting::own_units::OwnUnits,
 };
 use crate::{
-    cart::{CartRecord, Hint, NO_CART, Owner, Units},
+    cart::{CartRecord, Hint, NO_CART, Units},
     return_urls::AllowedUrls,
 };
 
@@ -37,25 +36,18 @@ const CONCURRENT_MS: i64 = 1_000;
 
 impl Checkouts {
     /// Buys the cart that the request names, at most once.
-    pub async fn run(
-        self,
-        owner: &Owner,
-        key: Option<IdempotencyKey>,
-        request: CheckoutRequest,
-    ) -> Outcome {
-        let asked = Asked::new(&self, owner, key, request, None);
+    pub async fn run(self, call: CheckoutCall) -> Outcome {
+        let asked = Asked::new(&self, call, None);
         self.attempt(asked).await
     }
 
     /// Like [`Self::run`], for a front end with its own pages. They are no part of the terms.
     pub(crate) async fn run_returning_to(
         self,
-        owner: &Owner,
-        key: Option<IdempotencyKey>,
-        request: CheckoutRequest,
+        call: CheckoutCall,
         urls: Result<AllowedUrls, Problem>,
     ) -> Outcome {
-        let mut asked = Asked::new(&self, owner, key, request, None);
+        let mut asked = Asked::new(&self, call, None);
         match urls {
             Ok(urls) => asked.urls = urls,
             Err(problem) => asked.refused_url = Some(Box::new(problem)),
@@ -65,14 +57,8 @@ impl Checkouts {
 
     /// Like [`Self::run`], for a caller that fills the cart from a request of its own. A repeat must
     /// have the same `goods`, which are the sorted units and all choices, instead of the same quote.
-    pub async fn run_for_goods(
-        self,
-        owner: &Owner,
-        key: IdempotencyKey,
-        request: CheckoutRequest,
-        goods: (Units, &str),
-    ) -> Outcome {
-        let asked = Asked::new(&self, owner, Some(key), request, Some(goods));
+    pub async fn run_for_goods(self, call: CheckoutCall, goods: (Units, &str)) -> Outcome {
+        let asked = Asked::new(&self, call, Some(goods));
         self.attempt(asked).await
     }
 

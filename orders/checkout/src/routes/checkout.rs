@@ -13,9 +13,9 @@ use storefront_types::{IdempotencyKey, Problem};
 
 use self::body::CheckoutBody;
 use crate::{
-    app::App,
+    app::{App, asked_at_ms},
     cart::Owner,
-    checkout::Bought,
+    checkout::{Bought, CheckoutCall},
     response::{outcome, respond},
     validation::checked,
 };
@@ -50,15 +50,21 @@ pub(super) async fn checkout(
     let origins = &app.return_origins;
     let urls = origins.allow(&context, return_url.as_deref(), cancel_url.as_deref());
     let urls = Box::pin(urls).await.map_err(|refusal| refusal.0);
-    let mut checkouts = app.checkouts_for(context, &claims, &headers);
-    checkouts.services.network = client(&headers);
-    checkouts.language = language(&headers);
-    checkouts.wants_news = wants_news;
-    checkouts.time_zone = Some(app.business.zone());
     let responds_async = prefers_async(&headers);
-    checkouts.responds_async = responds_async;
+    let call = CheckoutCall {
+        owner,
+        key,
+        request: body,
+        asked_at_ms: asked_at_ms(&headers),
+        network: client(&headers),
+        language: language(&headers),
+        time_zone: Some(app.business.zone()),
+        responds_async,
+        wants_news,
+    };
+    let checkouts = app.checkouts_for(context, &claims, &headers);
     // The state of a checkout is large, and each wrapper would hold a copy.
-    let mut result = Box::pin(checkouts.run_returning_to(&owner, key, body, urls)).await;
+    let mut result = Box::pin(checkouts.run_returning_to(call, urls)).await;
     if let Ok(Bought::Placed(order) | Bought::Accepted(order)) = &mut result {
         order.link = app.links.link(order.id);
         // Such a client shows this answer as the confirmation.

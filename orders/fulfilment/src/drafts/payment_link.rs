@@ -39,7 +39,7 @@ pub(crate) async fn open(
     let draft = found.map_err(database_failed)?.ok_or_else(no_such_draft)?;
     let (draft, unit) = app.offer(&context, draft).await?;
     let checkouts = app.checkouts.with_context(context.clone());
-    let mut checkouts = checkouts.for_shopper(&claims);
+    let mut checkouts = checkouts.for_shopper(&claims, None);
     // It takes out what an unfinished checkout has bought.
     let cart = checkouts.current(&owner, WantedCurrency::AsItIs).await?;
     let may_hold_it = cart.draft_code() == Some(draft.code());

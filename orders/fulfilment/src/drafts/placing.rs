@@ -1,7 +1,7 @@
 //! Staff buy a draft through the usual checkout, without a payment provider.
 
 use orders_api::{CheckoutRequest, messages};
-use orders_checkout::{Bought, CartRecord, not_bought};
+use orders_checkout::{Bought, CartRecord, CheckoutCall, not_bought};
 use orders_http::database_failed;
 use orders_records::drafts::StoredDraft;
 use storefront_service::ProblemResponse;
@@ -94,7 +94,11 @@ impl App {
             quote_id: Some(known.quote.quote_id),
             ..checkout_request(&content.fields)
         };
-        let bought = Box::pin(checkouts.run(&owner, None, request)).await;
+        let call = CheckoutCall {
+            time_zone: Some(self.business.zone()),
+            ..CheckoutCall::new(&owner, None, request)
+        };
+        let bought = Box::pin(checkouts.run(call)).await;
         let bought = bought.map_err(not_bought)?;
         if let Some((follows, contact)) = draft.follows.zip(content.fields.contact.as_ref())
             && let Err(error) = self

@@ -8,7 +8,9 @@ use orders_api::{
     Address, Billing, CheckoutRequest, Contact, Order, QuoteRequest, QuoteResponse, UnitsOf,
     WayToPay, messages, paths::admin,
 };
-use orders_checkout::{Bought, CartRecord, NotBought, checked, destination, not_bought};
+use orders_checkout::{
+    Bought, CartRecord, CheckoutCall, NotBought, checked, destination, not_bought,
+};
 use orders_http::{Answer, database_failed, no_such_order, required_key};
 use orders_pricing::Id;
 use orders_records::FieldsClaim;
@@ -183,9 +185,13 @@ pub(crate) async fn create(
         ));
     }
     let lacks_rates = request.quote_id.as_deref() == Some(NO_QUOTE);
+    let call = CheckoutCall {
+        time_zone: Some(app.business.zone()),
+        ..CheckoutCall::new(&owner, Some(key.clone()), request)
+    };
     let mut bought = checkouts
         .clone()
-        .run_for_goods(&owner, key.clone(), request, (goods.units(), &choices))
+        .run_for_goods(call, (goods.units(), &choices))
         .await;
     if lacks_rates && let Err(NotBought::PriceChanged { quote, .. }) = &mut bought {
         checkouts.copy_rates(&owner, &shared).await?;

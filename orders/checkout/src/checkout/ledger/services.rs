@@ -40,8 +40,6 @@ pub struct LiveServices {
     pub context: CallContext,
     pub holds: Holds,
     pub contacts: UnsavedContacts,
-    /// A pseudonym of the shopper's network address, if the edge sent one.
-    pub network: Option<Arc<str>>,
     pub preferred: Preferred,
     /// The limits of the customer's discounts that the inventory does not know yet.
     pub allowances: Vec<InAdvanceRequest>,

@@ -85,7 +85,7 @@ impl Checkouts {
                                 content,
                                 reference,
                             };
-                            self.record(new).await
+                            self.record(new, asked.responds_async).await
                         }
                     }
                 };
@@ -205,7 +205,7 @@ impl Checkouts {
                 content,
                 reference: None,
             };
-            Ok(self.record(new).await)
+            Ok(self.record(new, asked.responds_async).await)
         };
         tokio::join!(settled, answer).1
     }

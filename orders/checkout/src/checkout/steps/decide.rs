@@ -52,7 +52,7 @@ impl Checkouts {
         let holder = Holder {
             shopper: order.shopper,
             cart: asked.cart,
-            network: self.services.network.clone(),
+            network: asked.network.clone(),
         };
         let counted = asked.counted();
         let units = order.units();
@@ -129,7 +129,7 @@ impl Checkouts {
             ..self.services.clone()
         };
         let task = Task::Buy(Box::new(checkout));
-        let step = self.run_or_forward(&services, task, order).await;
+        let step = self.run_or_forward(asked, &services, task, order).await;
         // Only this region's Redis counts the old hold, and knows its payment page.
         if let Some(ended) = step.ended {
             services.clear_up(ended).await;
@@ -167,7 +167,7 @@ impl Checkouts {
                 }
             }
             Some(true) => {
-                let paid = self.run_or_forward(&self.services, Task::Pay(id), &held);
+                let paid = self.run_or_forward(asked, &self.services, Task::Pay(id), &held);
                 paid.await.purchase
             }
         })

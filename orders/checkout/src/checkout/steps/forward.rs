@@ -5,6 +5,7 @@
 
 use orders_records::{AcceptedOrder, NewOrder};
 
+use super::request::Asked;
 use crate::checkout::{
     checkouts::Checkouts,
     ledger::{
@@ -17,26 +18,33 @@ use crate::checkout::{
 impl Checkouts {
     /// Returns whether the task needs more than one round trip from here. A payment page stays in the
     /// home region, whose Redis keeps its reference.
-    fn gains_by_forwarding(&self, task: &Task, order: &AcceptedOrder) -> bool {
+    fn gains_by_forwarding(asked: &Asked, task: &Task, order: &AcceptedOrder) -> bool {
         match (task, &order.payment) {
             (Task::Buy(_) | Task::Pay(_), Some(payment)) => payment.method.is_some(),
-            _ => !self.responds_async,
+            _ => !asked.responds_async,
         }
     }
 
     pub(super) async fn run_or_forward(
         &self,
+        asked: &Asked,
         services: &LiveServices,
         task: Task,
         order: &AcceptedOrder,
     ) -> Step {
-        if self.gains_by_forwarding(&task, order) && self.forwarder.has_target() {
-            return Box::pin(self.forward(services, task, order)).await;
+        if Self::gains_by_forwarding(asked, &task, order) && self.forwarder.has_target() {
+            return Box::pin(self.forward(asked, services, task, order)).await;
         }
         services.run(task, order).await
     }
 
-    async fn forward(&self, services: &LiveServices, task: Task, order: &AcceptedOrder) -> Step {
+    async fn forward(
+        &self,
+        asked: &Asked,
+        services: &LiveServices,
+        task: Task,
+        order: &AcceptedOrder,
+    ) -> Step {
         let purchase = ForwardedPurchase {
             task: task.clone(),
             order: order.clone(),
@@ -44,7 +52,7 @@ impl Checkouts {
             allowances: services.allowances.clone(),
             shop_url: services.shop_url.to_string(),
             hold: services.hold,
-            responds_async: self.responds_async,
+            responds_async: asked.responds_async,
         };
         let step = match self.forwarder.forward(&services.context, purchase).await {
             Ok(ForwardedResult(step)) => step,
@@ -86,7 +94,6 @@ impl Checkouts {
         {
             return None;
         }
-        self.responds_async = responds_async;
         self.services = LiveServices {
             preferred: preferred.into(),
             allowances,
@@ -107,7 +114,7 @@ impl Checkouts {
                 content: AcceptedOrder::clone(order),
                 reference: reference.clone(),
             };
-            *status = Some(self.record(new).await.order().status);
+            *status = Some(self.record(new, responds_async).await.order().status);
         }
         Some(ForwardedResult(step))
     }

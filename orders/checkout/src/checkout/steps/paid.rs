@@ -52,7 +52,7 @@ impl Checkouts {
         };
         let task = Task::Confirm(id, reference);
         match self
-            .run_or_forward(&self.services, task, &held)
+            .run_or_forward(asked, &self.services, task, &held)
             .await
             .purchase
         {

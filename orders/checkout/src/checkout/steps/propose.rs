@@ -217,7 +217,7 @@ impl Checkouts {
             // Digital goods leave right after the payment.
             waits_for_shipment: payments.wait_for_shipment() && !priced.has_digital_goods(),
         });
-        let time_zone = self.time_zone.as_ref();
+        let time_zone = asked.time_zone.as_ref();
         let time_zone = time_zone.filter(|_| priced.quote.pay_later.is_some());
         let lines = priced.quote.lines.iter();
         let services = cart.lines.iter().filter(|line| line.attributes.no_shipping);
@@ -225,13 +225,13 @@ impl Checkouts {
             shopper: asked.owner.shopper,
             key: asked.key.clone(),
             contact: request.contact.clone(),
-            wants_news: self.wants_news,
+            wants_news: asked.wants_news,
             address: request.delivery_address.clone().with_derived_region(),
             titles: lines.map(|line| cart.title_of(&line.sku)).collect(),
             no_shipping: services.map(|line| line.sku.clone()).collect(),
             priced: Priced {
                 quote: priced.quote.into_stored(),
-                language: self.language.as_deref().map(str::to_owned),
+                language: asked.language.as_deref().map(str::to_owned),
                 time_zone: time_zone.map(Zone::to_string),
                 billing: request.billing.clone(),
                 via: cart.via.clone(),

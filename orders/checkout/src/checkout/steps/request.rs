@@ -1,17 +1,20 @@
 //! A checkout request as the inventory knows it, and its comparison with an earlier hold or sale.
 
+use std::sync::Arc;
+
 use inventory_api::{
     CartReservation, Checkout, CheckoutDecision, CheckoutIntent, CheckoutOutcome, Terms,
 };
 use orders_api::{CheckoutRequest, Order, OrderStatus};
 use orders_records::AcceptedOrder;
 use storefront_types::{IdempotencyKey, OrderId, Problem};
+use texts::zone::Zone;
 use uuid::Uuid;
 
 use crate::{
     cart::{CartRecord, NO_CART, Names, Owner, Units, ids, order_id},
     checkout::{
-        checkouts::Checkouts,
+        checkouts::{CheckoutCall, Checkouts},
         quoting::quote_id::{QuoteId, price_hash},
         search::units_of,
     },
@@ -26,6 +29,11 @@ pub(super) struct Asked {
     pub(super) owner: Owner,
     pub(super) key: Option<IdempotencyKey>,
     pub(super) request: CheckoutRequest,
+    pub(super) network: Option<Arc<str>>,
+    pub(super) language: Option<Arc<str>>,
+    pub(super) time_zone: Option<Zone>,
+    pub(super) responds_async: bool,
+    pub(super) wants_news: bool,
     pub(super) urls: AllowedUrls,
     /// Why the request can only continue an earlier checkout.
     pub(super) refused_url: Option<Box<Problem>>,
@@ -62,11 +70,20 @@ pub(super) fn asks_for(asked: Terms, made: Terms) -> bool {
 impl Asked {
     pub(super) fn new(
         checkouts: &Checkouts,
-        owner: &Owner,
-        key: Option<IdempotencyKey>,
-        request: CheckoutRequest,
+        call: CheckoutCall,
         listed: Option<(Units, &str)>,
     ) -> Self {
+        let CheckoutCall {
+            owner,
+            key,
+            request,
+            asked_at_ms,
+            network,
+            language,
+            time_zone,
+            responds_async,
+            wants_news,
+        } = call;
         let CheckoutRequest {
             delivery_address,
             billing,
@@ -87,22 +104,25 @@ impl Asked {
         let goods = listed.as_ref().map(hash_of).or(quoted);
         Self {
             names: match &key {
-                Some(key) => names_of(checkouts, owner, key),
+                Some(key) => names_of(checkouts, &owner, key),
                 None => vec![Uuid::from_bytes(hash_of(&request))],
             },
-            at_ms: checkouts
-                .asked_at_ms
-                .unwrap_or(checkouts.carts.clock.now_ms()),
+            at_ms: asked_at_ms.unwrap_or(checkouts.carts.clock.now_ms()),
             terms: Terms::new(details, goods.unwrap_or(ANY_GOODS)),
             names_goods: goods.is_some(),
             seen: listed.map(|(units, _)| units),
             cart: NO_CART,
             urls: AllowedUrls::default(),
             refused_url: None,
-            owner: owner.clone(),
+            owner,
             key,
             quote,
             request,
+            network,
+            language,
+            time_zone,
+            responds_async,
+            wants_news,
         }
     }
 
