@@ -13,7 +13,8 @@ use uuid::Uuid;
 use crate::{
     aggregate::{ASKED_ORDER, OrderAggregate},
     by_key::IDS_PARAMETER,
-    transitions::{StateStore, WithdrawalRow, numbered},
+    state_store::StateStore,
+    transitions::{WithdrawalRow, numbered},
 };
 
 /// An order shows its latest notes.

@@ -8,7 +8,7 @@ use storefront_types::{OrderId, OwnFields, ShopperId};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::transitions::StateStore;
+use crate::state_store::StateStore;
 
 /// The time of the last write of a row of `shop_order`. The subquery stays a lookup by key.
 pub(crate) const UPDATED_AT: &str = "greatest(recorded_at, (select max(at) from order_transition where order_transition.order_id = id))";

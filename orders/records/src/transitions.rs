@@ -11,12 +11,11 @@
 mod tests;
 mod write;
 
-use std::{collections::BTreeSet, sync::Arc};
+use std::collections::BTreeSet;
 
 use catalog_api::Supply;
-use inventory_api::InventoryClient;
 use orders_api::{Contact, TIME_LIMIT, UnitsOf, Withdrawal};
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{DatabaseError, within};
 use orders_outbox::{Units, UnitsAt};
 use orders_pricing::gift_card_of;
 use serde::{Deserialize, Serialize};
@@ -24,7 +23,6 @@ use sha2::{Digest, Sha256};
 use sqlx::{AssertSqlSafe, PgConnection, PgExecutor, types::Json};
 use storefront_types::{LocationId, Money, OrderId, Quantity, SellerId, Sku};
 use time::OffsetDateTime;
-use tokio::sync::Notify;
 use uuid::Uuid;
 
 use self::write::Write;
@@ -40,6 +38,7 @@ use crate::{
     places::{self, Allocation},
     provision,
     state::may_confirm_to,
+    state_store::StateStore,
     sub_order_store, unpaid,
 };
 
@@ -103,34 +102,9 @@ pub enum TransitionError {
     Database(#[from] DatabaseError),
 }
 
-/// Cheap to clone.
-#[derive(Clone)]
-pub struct StateStore {
-    pub sql: Connections,
-    /// Wakes the recovery after a change that leaves effects to do.
-    pub wanted: Arc<Notify>,
-    /// Without it, the store refunds no gift card that has a balance.
-    inventory: Option<InventoryClient>,
-}
-
 type Decided<T> = Result<T, TransitionError>;
 
 impl StateStore {
-    pub fn new(sql: Connections) -> Self {
-        Self {
-            sql,
-            wanted: Arc::new(Notify::new()),
-            inventory: None,
-        }
-    }
-
-    pub fn with_inventory(self, inventory: InventoryClient) -> Self {
-        Self {
-            inventory: Some(inventory),
-            ..self
-        }
-    }
-
     pub async fn read(&self, id: OrderId) -> Result<Option<OrderAggregate>, DatabaseError> {
         within(async {
             let mut sql = self.sql.acquire_warm().await?;
