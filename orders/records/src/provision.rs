@@ -36,17 +36,6 @@ pub(crate) async fn want_again(sql: &mut PgConnection, order: OrderId) -> sqlx::
     want.bind(order.uuid()).execute(sql).await.map(drop)
 }
 
-/// The same for every order that lacks money or has a suspended card. An older version, which suspends
-/// nothing, may have seen their last change.
-pub async fn want_suspended(sql: &Connections) -> Result<(), DatabaseError> {
-    let want = sqlx::query(
-        "update provision set done_at = null, due_at = now() where done_at is not null and order_id in (
-             select order_id from awaited_payment where missing > 0
-             union all select suspended_by from gift_card where suspended_by is not null)",
-    );
-    within(want.execute(sql)).await.map(drop)
-}
-
 /// Frees the keys of a cancelled order. After PostgreSQL went back in time, an unpaid one can have some.
 pub(crate) async fn want_keys_back(sql: &mut PgConnection, order: OrderId) -> sqlx::Result<()> {
     let want = sqlx::query(

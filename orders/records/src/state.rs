@@ -720,7 +720,7 @@ impl OrderState {
         self.lines.iter_mut().for_each(LineState::settle);
         self.track_refunded_returns(&lines);
         let breakdown = match before {
-            Some(before) => before.released_breakdown(self, change),
+            Some(before) => before.legacy_breakdown(self, change),
             None => change.breakdown().cloned().unwrap_or_default(),
         };
         self.book(breakdown);

@@ -1,5 +1,5 @@
-//! The job that keeps the table `commitment` ready for reads. It adds the orders that are older than the
-//! table, and finds the origins of a best seller's orders, which are too many for a request.
+//! The job that keeps the table `commitment` ready for reads. It runs its backfill, and finds the
+//! origins of a best seller's orders, which are too many for a request.
 
 use std::time::Duration;
 
@@ -11,26 +11,21 @@ use storefront_service::{
     jobs::{Job, Progress, note_work, skip_failed},
 };
 use storefront_types::{OrderId, Sku};
-use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::shelf::{FEW_WITHOUT_ORIGIN, ShelfReader};
+use crate::{
+    shelf::{FEW_WITHOUT_ORIGIN, ShelfReader},
+    upgrade::step_1_commitments::backfill,
+};
 
 /// At 232 orders a second, a read finds about 3,000 lines without an origin.
 const POLL_INTERVAL: Duration = Duration::from_secs(10);
 
-/// Orders of one step. The backfill locks them for its statement.
+/// Orders of one step.
 const BATCH_SIZE: u16 = 500;
 
 /// Rows that a pass searches for SKUs with many lines.
 const PAGE_ROWS: i64 = 100_000;
-
-/// The open orders after the position of the backfill. Their status may change meanwhile.
-const NEXT_ORDERS: &str = "
-    select next.placed_at, id from commitment_backfill done, unnest(open_statuses()) wanted, lateral (
-        select placed_at, id from shop_order where status = wanted and (placed_at, id) > (done.placed_at, done.order_id)
-        order by placed_at, id limit $1) next
-    order by 1, 2 limit $1";
 
 /// Whether the backfill runs, where the next page begins, and the SKUs with more than `$3` lines without an
 /// origin. They are from the page after `$1`, or have a hundredth of the latest sales.
@@ -70,7 +65,7 @@ async fn pass(shelves: &ShelfReader, cursor: &mut String) -> Result<Progress, Da
     let (is_backfilling, next, skus) = within(search.fetch_one(&shelves.sql)).await?;
     let mut has_more = false;
     if is_backfilling {
-        has_more = repeated(|| backfill(shelves)).await?;
+        has_more = repeated(|| backfill(&shelves.sql)).await?;
     }
     for sku in skus.iter().filter_map(|sku| Sku::parse(sku).ok()) {
         let found = repeated(|| find_origins(shelves, &sku)).await;
@@ -94,27 +89,6 @@ async fn repeated<E, F: Future<Output = Result<Progress, E>>>(
         }
     }
     Ok(true)
-}
-
-/// Several instances may do this at the same time.
-async fn backfill(shelves: &ShelfReader) -> Result<Progress, DatabaseError> {
-    let next = sqlx::query_as::<_, (OffsetDateTime, Uuid)>(NEXT_ORDERS).persistent(false);
-    let orders = within(next.bind(i64::from(BATCH_SIZE)).fetch_all(&shelves.sql)).await?;
-    let last = orders
-        .last()
-        .filter(|_| orders.len() == usize::from(BATCH_SIZE));
-    let add = sqlx::query(
-        "with moved as (update commitment_backfill set placed_at = $2, order_id = $3 where (placed_at, order_id) < ($2::timestamptz, $3::uuid)),
-             ended as (delete from commitment_backfill where $3 is null)
-         select refresh_commitments($1)",
-    );
-    let add = add
-        .bind(Vec::from_iter(orders.iter().map(|(_, id)| *id)))
-        .bind(last.map(|(placed_at, _)| *placed_at))
-        .bind(last.map(|(_, id)| *id));
-    within(add.execute(&shelves.sql)).await?;
-    note_work();
-    Ok(Progress::more_if(last.is_some()))
 }
 
 async fn find_origins(shelves: &ShelfReader, sku: &Sku) -> Result<Progress, RecordError> {

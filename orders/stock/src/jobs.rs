@@ -1,11 +1,11 @@
 //! The background jobs of this feature.
 
 use orders_db::low_priority;
-use storefront_service::jobs::Jobs;
+use storefront_service::jobs::{Job, Jobs};
 
 use crate::{
     app::App, commitments, coupons::run_coupon_stock, digital::Provider,
-    gift_cards::run_gift_cards, incoming::Receipts, sweep,
+    gift_cards::run_gift_cards, incoming::Receipts, sweep, upgrade::step_3_suspended_goods,
 };
 
 pub fn start_jobs(jobs: &mut Jobs, app: &App) {
@@ -37,7 +37,7 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
         "digital-goods",
         "a shopper waits for digital goods",
         &provider,
-        low_priority(Provider::run),
+        low_priority(provide_digital_goods),
     );
     jobs.start_beside_primary(
         "licence-keys",
@@ -57,4 +57,9 @@ pub fn start_jobs(jobs: &mut Jobs, app: &App) {
         app,
         low_priority(sweep::run),
     );
+}
+
+async fn provide_digital_goods(provider: Provider, job: Job) {
+    step_3_suspended_goods::compare_with_orders(&provider.digital.sql).await;
+    provider.run(job).await;
 }

@@ -22,6 +22,7 @@ mod shelf;
 mod shelf_history;
 mod sweep;
 mod uncovered;
+mod upgrade;
 
 pub use app::App;
 pub use digital::{Digital, KEY_RECEIPT_SUFFIX};

@@ -1,8 +1,7 @@
 //! The job that visits every SKU in turn: it copies its history, and settles what it no longer owes.
 
-use std::{collections::BTreeMap, time::Duration};
+use std::time::Duration;
 
-use catalog_api::Supply;
 use inventory_api::{Stock, StockPage};
 use orders_db::within;
 use storefront_service::{
@@ -13,8 +12,9 @@ use storefront_types::{MAX_PAGE_LIMIT, Sku};
 
 use crate::{
     app::App,
-    debts::{has_debt, is_untracked, is_virtual},
+    debts::{has_debt, is_untracked},
     history::is_listed,
+    upgrade::step_2_former_kinds::end_former_kinds,
 };
 
 /// Pause between two pages of SKUs. Three million SKUs take about nine hours, well within the two
@@ -34,7 +34,7 @@ const OVERDRAWN: &str = "
 /// Never ends.
 pub(crate) async fn run(app: App, job: Job) {
     let mut cursor: Option<String> = None;
-    // Earlier releases announce no change of kind, so one whole round looks for their leftovers.
+    // One whole round looks for the leftovers of former kinds.
     let mut checks_kinds = true;
     let mut has_missed = false;
     loop {
@@ -67,19 +67,9 @@ impl App {
         let goods: Vec<&Stock> = items.iter().filter(|one| is_listed(&one.sku)).collect();
         skip_failed("debts", self.settle_page(&goods).await);
         let is_checked = !checks_kinds
-            || skip_failed("former kinds", self.end_former_kinds(&goods).await).unwrap_or_default();
+            || skip_failed("former kinds", end_former_kinds(self, &goods).await)
+                .unwrap_or_default();
         Ok((next_cursor, is_checked))
-    }
-
-    /// Those of the SKUs that are on sale as goods that are not digital. A page fits into one request.
-    async fn physical(&self, skus: &[Sku]) -> anyhow::Result<Vec<Sku>> {
-        if skus.is_empty() {
-            return Ok(Vec::new());
-        }
-        let prices = self.catalog.prices(&background_context(), skus).await?;
-        let quotes = prices.quotes.into_iter();
-        let physical = quotes.filter(|quote| !quote.attributes.supply.is_digital());
-        Ok(physical.map(|quote| quote.sku).collect())
     }
 
     async fn settle_page(&self, goods: &[&Stock]) -> anyhow::Result<()> {
@@ -114,29 +104,5 @@ impl App {
             Box::pin(self.shelves().settle_debts(&skus)).await?;
         }
         Ok(())
-    }
-
-    /// Ends the stock that physical goods have at `virtual`. Returns whether none is left.
-    async fn end_former_kinds(&self, goods: &[&Stock]) -> anyhow::Result<bool> {
-        let mut units = BTreeMap::new();
-        for stock in goods {
-            if let Some(at) = stock.locations.iter().find(|at| is_virtual(at)) {
-                units.insert(stock.sku.clone(), at.on_hand);
-            }
-        }
-        let skus: Vec<Sku> = units.keys().cloned().collect();
-        let shelves = self.shelves();
-        let mut is_done = true;
-        for sku in self.physical(&skus).await? {
-            if shelves.has_become_digital(&sku).await? {
-                is_done = false;
-                continue;
-            }
-            if let Some(units) = units.get(&sku).filter(|units| **units > 0) {
-                tracing::warn!(%sku, units, "physical goods lose their units at `virtual`; count their shelves");
-            }
-            is_done &= shelves.end_other_kinds(&sku, Supply::Counted).await?;
-        }
-        Ok(is_done)
     }
 }

@@ -17,12 +17,12 @@ use crate::command::Change;
 
 impl OrderState {
     /// `after` has the units of the change.
-    pub(super) fn released_breakdown(&self, after: &Self, change: &Change) -> RefundBreakdown {
+    pub(super) fn legacy_breakdown(&self, after: &Self, change: &Change) -> RefundBreakdown {
         let mut left: Vec<Gross> = self.charges.iter().map(|charge| charge.left).collect();
         for seller in self.sellers() {
-            let due = self.released_due(after, change, seller.as_ref());
+            let due = self.legacy_due(after, change, seller.as_ref());
             if due > 0 {
-                let kept = self.released_left(after, seller.as_ref(), due);
+                let kept = self.legacy_left(after, seller.as_ref(), due);
                 for (at, charge) in self.charges.iter().enumerate() {
                     if charge.seller == seller {
                         left[at] = kept[at];
@@ -49,7 +49,7 @@ impl OrderState {
 
     /// What a sub-order gives back: the full price of the units, whatever amounts went back before, up
     /// to what it has left.
-    fn released_due(&self, after: &Self, change: &Change, seller: Option<&SellerId>) -> i64 {
+    fn legacy_due(&self, after: &Self, change: &Change, seller: Option<&SellerId>) -> i64 {
         match change {
             _ if self.sub_orders.is_empty() => return change.refund(),
             Change::Refunded {
@@ -91,7 +91,7 @@ impl OrderState {
 
     /// What each charge of a sub-order has left afterwards. All amounts so far are spread anew over what
     /// the shopper keeps, with gift cards last.
-    fn released_left(&self, after: &Self, seller: Option<&SellerId>, due: i64) -> Vec<Gross> {
+    fn legacy_left(&self, after: &Self, seller: Option<&SellerId>, due: i64) -> Vec<Gross> {
         let own = |gross: &dyn Fn(usize, &Charge) -> Gross| -> Vec<Gross> {
             let amounts = self.of_charges(seller, |at, charge| gross(at, charge).amount);
             let taxes = self.of_charges(seller, |at, charge| gross(at, charge).tax);

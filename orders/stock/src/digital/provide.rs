@@ -43,9 +43,6 @@ enum NotProvided {
 impl Provider {
     /// Never ends.
     pub(crate) async fn run(self, job: Job) {
-        if let Err(error) = provision::want_suspended(&self.digital.sql).await {
-            tracing::info!(%error, "the next start compares suspended gift cards with their orders");
-        }
         let due = "select true from provision where done_at is null and due_at <= now() order by due_at limit 1";
         Wakeup::on_row(due, POLL_INTERVAL)
             .run(&job, || self.pass())
