@@ -107,8 +107,7 @@ impl Follower {
         if let Some(recorded) = record::read(&self.sql).await? {
             return Ok(recorded);
         }
-        // The shop has never had a provider, or only instances of an earlier release have it, or
-        // PostgreSQL has lost the row.
+        // The shop has never had a provider, or has not recorded it yet, or PostgreSQL has lost the row.
         let mut provider = self.known();
         if !matches!(provider, ShopProvider::Named(_)) {
             provider = record::of_last_sales(&self.sql).await?;
@@ -133,7 +132,7 @@ impl Follower {
         match tokio::join!(self.signs.copy(), self.signs.of_peers()) {
             (named @ ShopProvider::Named(_), _) | (_, named @ ShopProvider::Named(_)) => named,
             (ShopProvider::None, _) => ShopProvider::None,
-            // An earlier release has left no copy.
+            // Redis has no copy.
             (_, ShopProvider::None) if known == ShopProvider::Unknown => {
                 self.signs.of_references().await
             }

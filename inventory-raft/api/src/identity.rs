@@ -13,7 +13,7 @@ pub struct Identity {
     /// A random id. A node that lost its directory gets another one, so the other nodes notice the
     /// loss.
     pub directory: Uuid,
-    /// Earlier releases write none. A directory that has it also has a sync mark.
+    /// Absent in older directories. A directory that has it also has a sync mark.
     pub checksum: Option<u32>,
 }
 

@@ -35,7 +35,7 @@ pub struct Placement {
     /// nothing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_behind: bool,
-    /// An earlier release does not send it.
+    /// Absent if the leader does not send it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log_clock: Option<LogClock>,
 }

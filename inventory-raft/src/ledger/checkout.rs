@@ -74,7 +74,7 @@ impl Inventory {
                 }
                 None => match self.outcomes.get(&id.uuid()) {
                     None => _ = cart.next.get_or_insert((nth, id)),
-                    // Earlier releases go on with the next id after a shortage.
+                    // A plain reservation uses up its id even after a shortage.
                     Some(used) if used.stored.outcome().code == OutcomeCode::InsufficientStock => {
                         cart.next = None
                     }
@@ -156,7 +156,7 @@ impl Inventory {
         let curable = known.is_none().then_some(curable);
         let result = match &decision {
             Decision::Stale => return decision.into(),
-            // Only the caller can tell whether the hold of an earlier release has these terms.
+            // Only the caller can tell whether a plain reservation has these terms.
             Decision::Found(hold) if hold.is_held() && hold.terms.is_none() => {
                 return decision.into();
             }
@@ -295,7 +295,7 @@ impl Inventory {
         let Some((_, id)) = cart.next else {
             return cart.last.map_or(Decision::GivenUp, Decision::Closed);
         };
-        // Earlier releases take an id for closed if their own closing command is a repetition.
+        // A closed id has the outcome of this reservation. The stored state depends on it.
         let line = Sku::parse(CLOSED_SKU).ok().zip(Quantity::new(1).ok());
         let line = line.map(|(sku, quantity)| Line {
             sku,

@@ -1,7 +1,7 @@
 //! Corrections that remember the reserved and sold units that they find missing: the shortfall.
 //!
 //! The balance of a location is `on_hand - shortfall`. With the sold units that have not left, it is
-//! what the shelf has. `on_hand` itself never falls below the reserved units, as in earlier releases.
+//! what the shelf has. `on_hand` itself never falls below the reserved units.
 
 use inventory_api::{Correction, MovementKind, OutcomeCode};
 use storefront_types::{LocationId, Sku};

@@ -30,7 +30,7 @@ pub struct Level {
     pub reserved: u64,
 }
 
-/// Nodes of the first release wrote unsigned numbers, whose bytes stay the same.
+/// The stored number is unsigned.
 mod as_unsigned {
     use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -177,7 +177,7 @@ impl Levels {
 }
 
 /// The name of the entry with the units in advance, which is the last one of its SKU. No location
-/// has this name, and a SKU without such units keeps the bytes of the first release.
+/// has this name, and a SKU without such units has no such entry.
 const IN_ADVANCE: &str = "";
 
 /// Begins the name of the entry with a location's shortfall.

@@ -101,7 +101,7 @@ impl Frozen {
             &mut give,
         )?;
         each_of(&self.outcomes, Kind::Outcome, |id| id.as_bytes(), &mut give)?;
-        // Earlier releases can read a ledger that has none of the following.
+        // The following are absent while unused, so that the hash of an older ledger stays the same.
         if self.settings != Settings::default() {
             let key = keys::record(Kind::Settings, &[]);
             give(&key, &codec::encode(&self.settings))?;

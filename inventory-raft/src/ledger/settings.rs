@@ -10,8 +10,7 @@ use super::command::{LogTime, Setting};
 /// More regions than any shop has.
 const MAX_DRAINED: usize = 64;
 
-/// Snapshots have this record only if it differs from the default, so that earlier releases can read
-/// all others.
+/// Snapshots have this record only if it differs from the default.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Settings {
     pub drained: BTreeSet<String>,

@@ -2,7 +2,7 @@
 //! its end would look like one whose last write was torn.
 //!
 //! The position counts all bytes that the log ever had. Truncations and purges are records too, so
-//! it only grows, also while an earlier release ignores this file. The mark may lag behind the log,
+//! it only grows, also while nothing updates this file. The mark may lag behind the log,
 //! but is never ahead of it.
 
 use std::{

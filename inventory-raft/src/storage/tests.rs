@@ -233,7 +233,7 @@ async fn no_flipped_byte_loses_anything() {
     flip_each_byte(&mut node, &files, &[1, 16, 255], |_| true).await;
 }
 
-/// This is also all that shows damage in the directory of an earlier release.
+/// This is also all that shows damage in a directory without a mark.
 #[tokio::test]
 async fn no_flipped_byte_after_the_mark_loses_anything() {
     let (mut node, _) = Node::with_history().await;

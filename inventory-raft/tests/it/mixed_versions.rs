@@ -1,4 +1,4 @@
-//! Clusters with nodes of this commit and of an earlier release.
+//! Clusters with nodes of this commit and of the previous release.
 
 /// Slow tests.
 mod nightly {

@@ -63,7 +63,7 @@ const IDLE_MS: &str = "5000";
 /// its locks. The probes of every [`Session`] only notice a client that vanished between statements.
 const NOTICED_WHEN_GONE: [(&str, &str); 1] = [("tcp_user_timeout", "20000")];
 
-/// Tells the other instances which stored data this one can read.
+/// Tells the other instances which stored data this one can read; see `upgrade`.
 const POOL_NAME: &str = "orders format 4";
 
 /// All calls of this process share one circuit breaker.

@@ -178,7 +178,7 @@ pub(crate) async fn park(
     transaction.commit().await
 }
 
-/// Replays the orders that an older relay has parked because it did not know a type.
+/// Replays the orders that a relay has parked because it did not know a type.
 pub(crate) async fn replay_known_types(
     sql: &mut PgConnection,
     sink: &str,

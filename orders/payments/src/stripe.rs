@@ -174,7 +174,7 @@ impl Stripe {
         self.get(&path, &[("expand[]", "payment_intent")]).await
     }
 
-    /// Tells whether a payment or page belongs to this shop. Earlier versions marked none.
+    /// Tells whether a payment or page belongs to this shop. Older ones have no mark.
     fn is_own(&self, mark: Option<&str>) -> bool {
         mark.is_none() || mark == (self.shop)().as_deref()
     }

@@ -208,7 +208,7 @@ async fn the_provider_learns_about_the_buyer_and_a_refused_detail_costs_no_sale(
     let plain = provider.page_of(&refused).await;
     assert!(!provider.show(&plain).await.text.contains("example.org"));
 
-    // An earlier release repeats a request without the buyer.
+    // The request of an older order has no buyer.
     let earlier = Charge {
         buyer: Buyer::default(),
         ..on_page.clone()

@@ -11,8 +11,8 @@ use crate::{
     setting::Setting,
 };
 
-/// Names by id. Stored settings and quotes have only ids, because released versions refuse unknown
-/// fields in the former, and must compute the same hash of the latter.
+/// Names by id. Stored settings and quotes have only ids, because their readers refuse unknown
+/// fields in the former, and a name must not change the hash of the latter.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Names {

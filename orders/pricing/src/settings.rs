@@ -42,7 +42,7 @@ pub struct Settings {
     local_rates: LocalRates,
     shipping: Vec<Method>,
     automatic: Vec<Discount>,
-    /// A released shop can have several codes that are the same today, such as `SAVE-10` with a
+    /// Stored settings can have several codes that count as the same, such as `SAVE-10` with a
     /// hyphen and with a dash.
     by_code: BTreeMap<String, Vec<Discount>>,
     /// The keys of `by_code` by their form without spaces and dashes.

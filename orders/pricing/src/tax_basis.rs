@@ -14,7 +14,7 @@ use crate::{
 const FILED_BY_REGION: [&str; 3] = ["CA", "IN", "US"];
 
 /// Carts and orders keep it beside their price, so that no document or report derives it from later
-/// settings. It is not part of the price's hash, which released versions compute too.
+/// settings. It is not part of the price's hash.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

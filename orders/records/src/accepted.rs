@@ -80,7 +80,7 @@ pub struct PaymentChoice {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub waits_for_shipment: bool,
     /// The provider gets the contact, language and address. A retry must repeat the first request, and
-    /// that of an earlier release had none of them.
+    /// that of an older order had none of them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub describes_buyer: bool,
 }

@@ -336,7 +336,7 @@ impl Command {
     }
 }
 
-/// The units and the shipping that count as refunded after a change. Releases up to `dbca8713` ignore it.
+/// The units and the shipping that count as refunded after a change. Absent in older changes.
 ///
 /// Without it, cancelled and returned units are first those that were refunded before, shipping goes
 /// back with the last unit, and an amount lowers the price of everything that was ordered.
@@ -414,7 +414,7 @@ pub enum Change {
     },
     Cancelled {
         refund: i64,
-        /// Releases up to `2eb37e8e` neither write nor read the breakdown of a refund.
+        /// Absent in older changes.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         breakdown: Option<RefundBreakdown>,
     },

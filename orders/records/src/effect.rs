@@ -57,7 +57,7 @@ pub(crate) enum Offset {
     AtProvider,
 }
 
-/// Earlier releases ignore these fields, and take a write-off or a move for a restock of no units.
+/// What an effect on the stock needs beside its units. Absent in older rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(crate) struct StockDetail {

@@ -87,7 +87,7 @@ fn first_command(card: &str, currency: Currency) -> Uuid {
     Uuid::new_v8(id)
 }
 
-/// `None` for any other command than the [first](first_command), and for that of an earlier release.
+/// `None` for any other command than the [first](first_command), and for that of an older card.
 pub(crate) fn currency_in(command: Uuid, card: &str) -> Option<Currency> {
     let currency = str::from_utf8(&command.as_bytes()[..3])
         .ok()?
@@ -373,7 +373,7 @@ mod tests {
         assert!(is_test("test 20010 abcde fghjk mnpqr"));
     }
 
-    /// Orders and the inventory of a released shop have this id.
+    /// Stored orders and the inventory have this id.
     #[test]
     fn the_id_of_a_card_never_changes() {
         let plain = "20010ABCDEFGHJKMNPQR";

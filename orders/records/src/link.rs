@@ -43,7 +43,7 @@ pub enum Postcode {
 }
 
 /// Tells the successive contacts of an order with digital goods apart. The default is that of the
-/// checkout, whose tokens have the released format.
+/// checkout, whose tokens name no version.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct ContactVersion(pub(crate) Option<i32>);
 

@@ -44,8 +44,8 @@ pub(crate) async fn want_keys_back(sql: &mut PgConnection, order: OrderId) -> sq
     want.bind(order.uuid()).execute(sql).await.map(drop)
 }
 
-/// Makes the digital goods of a paid order due, unless they were due before. During an upgrade, an
-/// older version may have taken the money, and it knows no such goods.
+/// Makes the digital goods of a paid order due, unless they were due before. An older payment
+/// may have left no such row.
 pub async fn want_late(sql: &Connections, order: OrderId) -> Result<(), DatabaseError> {
     let want = sqlx::query("insert into provision (order_id) values ($1) on conflict do nothing");
     within(want.bind(order.uuid()).execute(sql)).await.map(drop)

@@ -151,7 +151,7 @@ pub struct OrderState {
     pub refunded: i64,
     /// See [`Covers`](crate::Covers).
     refunded_shipping: Vec<Option<SellerId>>,
-    /// A release up to `dbca8713` has refunded an amount, and spread it over all goods of the order.
+    /// A stored refund has spread an amount over all goods of the order; see `legacy`.
     pub has_proportional_reduction: bool,
     pub(crate) account: Account,
     pub tags: Vec<String>,

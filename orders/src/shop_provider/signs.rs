@@ -20,7 +20,7 @@ const COPY: &str = "shop-provider";
 /// Enough for a new connection to another continent. A silent region delays a start by this time.
 const PEER_TIMEOUT: Duration = Duration::from_millis(1_500);
 
-/// Only an instance with a provider has this job, also one of an earlier release.
+/// Only an instance with a provider has this job.
 const PAYMENT_JOB: &str = "captures";
 
 /// Jobs and references do not name their provider, and there is only one.

@@ -77,7 +77,7 @@ impl Uses {
     }
 }
 
-/// The next change of a coupon's stock. Older versions of `orders` also carry it out.
+/// The next change of a coupon's stock. PostgreSQL stores it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 struct ChangePlan {
     command: Uuid,

@@ -67,7 +67,7 @@ async fn shoppers_and_staff_meet_the_same_rules_for_postcode_and_state() {
     let found = ada.post(orders_api::paths::FIND_ORDER, known).await;
     found.expect(200);
 
-    // An earlier release accepted it.
+    // An older order can have it.
     let earlier = r#"update shop_order set delivery_address = jsonb_set(delivery_address, '{region}', '"OR"')"#;
     running.execute(earlier).await;
     let path = format!("orders/{}", order["id"].as_str().unwrap());
@@ -81,7 +81,7 @@ async fn shoppers_and_staff_meet_the_same_rules_for_postcode_and_state() {
     let kept = correct(json!({"region": null})).await.expect(200).json();
     assert_eq!(kept["order"]["delivery_address"]["region"], "TX");
 
-    // A client of an earlier release sends no state.
+    // A client may send no state.
     let bob = new_guest(&orders);
     bob.fill(&[("LAMP", 1)]).await;
     let checkout = quoted(&bob, &austin("", "78701")).await;

@@ -51,7 +51,7 @@ async fn presets_follow_the_country_until_staff_change_one() {
 
     let restarted = running.orders(None, &["--shop-country", "jp"]).await;
     assert_eq!(as_owner(&restarted).read("business").await["country"], "IN");
-    // Older versions refuse unknown fields.
+    // Readers of this row refuse unknown fields.
     assert_eq!(running.count("business where value ? 'country'").await, 0);
 }
 

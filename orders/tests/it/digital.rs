@@ -130,13 +130,13 @@ async fn digital_goods_leave_once_after_a_crash_and_a_sold_gift_card_pays() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn digital_goods_leave_if_an_older_version_took_the_money() {
+async fn digital_goods_leave_if_the_payment_did_not_make_them_due() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
     sell_keys_and_cards(&running, &orders).await;
     let shopper = new_guest(&orders);
     let id = shopper.buy(&[("KEY", 1)]).await;
-    // An older version writes the payment, and nothing about the goods.
+    // An older payment says nothing about the goods.
     let pay = "with paid as (update shop_order set status = 'paid', version = 2 where id = $1::uuid returning id)
          insert into order_transition (order_id, version, change, status, actor)
          select id, 2, '{\"kind\": \"paid\", \"reference\": null}', 'paid', 'payments' from paid";

@@ -187,7 +187,7 @@ async fn staff_correct_a_state_if_the_price_stays_the_same() {
     let contact = json!({"email": "ada@example.org"});
     let order = json!({"quote_id": quote["quote_id"], "cart_id": quote["cart_id"], "delivery_address": address, "contact": contact});
     let order = shopper.checkout(order).await.expect(201).json();
-    // The first released version stored regions as they were typed.
+    // Older orders have their regions as they were typed.
     let typed = r#"update shop_order set delivery_address = jsonb_set(delivery_address, '{region}', '"Califronia"')"#;
     running.execute(typed).await;
 

@@ -402,7 +402,7 @@ async fn a_credit_note_that_differs_from_its_refund_gets_no_number() {
         .await;
     refund(&staff, &right, "refund", json!({"amount": dollars(100)})).await;
     assert!(credit_note(&staff, &right, 1).await.contains("CN-000001"));
-    // An older version derives its own credit note.
+    // PostgreSQL refuses a credit note that differs from its refund.
     let derived = "create table issued as select * from document where kind = 'credit_note';
          delete from document where kind = 'credit_note';
          update issued set content = jsonb_set(content, '{total}', '2000');

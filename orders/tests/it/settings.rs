@@ -425,7 +425,7 @@ async fn the_id_of_a_discount_follows_from_its_name() {
         .map(|discount| &discount["name"])
         .collect();
     assert!(names.contains(&&json!("Sale")), "{names:?}");
-    // Older versions read all settings, and refuse unknown fields.
+    // Readers of all settings refuse unknown fields.
     let unreadable = running
         .count("setting where kind = 'discount' and value ? 'name'")
         .await;

@@ -41,7 +41,7 @@ impl StreamAge {
                 let delay_ms = self.delay_ms(sent_ms, read_ms);
                 age_ms.map(|age_ms| age_ms.saturating_add(delay_ms))
             }
-            // A node of an earlier release sends only a time.
+            // The node has sent only a time.
             None => as_of.map(|as_of| {
                 let age = OffsetDateTime::now_utc() - as_of;
                 u64::try_from(age.whole_milliseconds()).unwrap_or_default()

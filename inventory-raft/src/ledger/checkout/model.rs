@@ -48,8 +48,8 @@ enum Step {
     Forget(usize),
     Evict,
     Close,
-    /// An earlier release holds these terms under its next id, or closes it.
-    Released(Option<u8>),
+    /// A plain reservation holds these terms under its next id, or closes it.
+    Plain(Option<u8>),
 }
 
 #[derive(Clone, Copy)]
@@ -283,7 +283,7 @@ impl State<'_> {
                 let decision = self.apply(&Command::Checkout(Box::new(close)));
                 return Ok(!matches!(decision, Some(Decision::Closed(id)) if !ids.contains(&id)));
             }
-            Step::Released(terms) => {
+            Step::Plain(terms) => {
                 let Some(at) = (0..IDS).find(|at| !self.is(*at, ReservationState::Released)) else {
                     return Ok(false);
                 };
@@ -296,7 +296,10 @@ impl State<'_> {
                 };
                 let outcome = self.ledger.apply(LogTime(0), &command);
                 if was_closed && terms.is_none() {
-                    ensure(outcome.replayed, "an earlier release goes past a closed id")?;
+                    ensure(
+                        outcome.replayed,
+                        "a plain reservation goes past a closed id",
+                    )?;
                 }
                 if let Some(terms) = terms.filter(|_| self.state(at).is_some()) {
                     let made = Made {
@@ -337,7 +340,7 @@ impl State<'_> {
     fn steps(&self, world: &World) -> Vec<Step> {
         let sent = &self.facts.sent;
         let mut steps = vec![Step::Evict, Step::Close];
-        steps.extend([None, Some(1), Some(2)].map(Step::Released));
+        steps.extend([None, Some(1), Some(2)].map(Step::Plain));
         for (&key, &terms) in pairs(world.keys, world.terms).filter(|_| sent.len() < world.requests)
         {
             // The two keys are symmetric, and so are the two terms.
@@ -375,7 +378,7 @@ impl State<'_> {
             }
         }
         steps.retain(|step| match step {
-            Step::Forget(_) | Step::Evict | Step::Close | Step::Released(_) => (world.events)(step),
+            Step::Forget(_) | Step::Evict | Step::Close | Step::Plain(_) => (world.events)(step),
             _ => true,
         });
         steps
@@ -440,7 +443,7 @@ const TWO_TABS: World = World {
     terms: &[1, 2],
     has_sign_in: false,
     skews_ms: &[0],
-    events: |step| !matches!(step, Step::Released(_)),
+    events: |step| !matches!(step, Step::Plain(_)),
 };
 
 const TWO_CARTS: World = World {
@@ -466,7 +469,7 @@ fn a_key_across_a_sign_in() {
 fn beside_an_earlier_release() {
     holds(&World {
         keys: &[Some(1), None],
-        events: |step| matches!(step, Step::Close | Step::Released(_)),
+        events: |step| matches!(step, Step::Close | Step::Plain(_)),
         ..TWO_TABS
     });
 }

@@ -225,11 +225,10 @@ impl CartRecord {
         let theirs = other.registers();
         let rank = |at: i64, quantity: Option<&u32>| {
             let quantity = i64::from(quantity.copied().unwrap_or(0));
-            // A tie takes the lower quantity. Released versions write no timestamps, and keep what
-            // either copy has.
+            // A tie takes the lower quantity. Without timestamps, what either copy has stays.
             (at, if at == 0 { quantity } else { -quantity })
         };
-        // They leave no tombstones after a sale either.
+        // A copy without timestamps has no tombstones after a sale either.
         let may_have_sold = self.timestamps.is_empty() && ![other.id, NO_CART].contains(&self.id);
         let other_wins = |register| {
             !may_have_sold

@@ -10,7 +10,7 @@ use uuid::Uuid;
 
 use super::CartRecord;
 
-/// Checkouts that a cart remembers. Released versions know keys only by them.
+/// Checkouts that a cart remembers.
 const MAX_CHECKOUTS: usize = 16;
 
 /// The id of a record without a cart.
@@ -133,7 +133,7 @@ impl CartRecord {
 
     /// The cart that a checkout with this key named.
     pub fn checkout_of(&self, key: &IdempotencyKey) -> Option<OrderId> {
-        // Released versions also note that they do not know a key's cart.
+        // Older records have keys without a cart.
         let mut checkouts = self.checkouts.iter().filter(|known| known.cart != NO_CART);
         let known = checkouts.find(|known| known.key.as_ref() == Some(key));
         known.map(|known| known.cart)

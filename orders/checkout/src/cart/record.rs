@@ -72,8 +72,7 @@ pub struct CartRecord {
     /// When PostgreSQL last confirmed that this cart is not sold, in seconds since the Unix epoch.
     #[serde(default)]
     pub(crate) checked_at: i64,
-    /// Most of a regular customer's record, so its copies share them. Released versions read them here,
-    /// and would take a repeated request for a new one without them.
+    /// Most of a regular customer's record, so its copies share them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub checkouts: Arc<Vec<NamedCheckout>>,
     /// Codes of discounts, as the shopper entered them.
@@ -100,7 +99,7 @@ pub struct CartRecord {
     /// Only the guests of assistants have one, and they have no lines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub draft: Option<Box<Draft>>,
-    /// Released versions ignore this field and the following ones, and drop them when they write.
+    /// Absent in older records.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub(super) timestamps: Timestamps,
     #[serde(default, skip_serializing_if = "Additions::is_empty")]
@@ -164,7 +163,7 @@ pub struct CartQuote {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<Place>,
     pub priced: Priced,
-    /// `None` without a quote hook, and in a quote that a released version has written.
+    /// `None` without a quote hook, and in older quotes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) rates: Option<QuotedRates>,
     #[serde(default, skip_serializing_if = "TaxBasis::is_empty")]

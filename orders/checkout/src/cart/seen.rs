@@ -16,8 +16,8 @@ pub struct Away {
 }
 
 impl CartRecord {
-    /// When the shopper last saw this copy, in milliseconds since the Unix epoch. Released versions
-    /// note only `priced_at`.
+    /// When the shopper last saw this copy, in milliseconds since the Unix epoch. Older records
+    /// have only `priced_at`.
     pub(super) fn seen_at(&self) -> i64 {
         self.seen_at_ms.unwrap_or(self.priced_at * 1_000)
     }

@@ -31,8 +31,7 @@ const NEW_GUEST_MS: i64 = 10_000;
 /// Assistants repeat a request that got no answer within this time.
 const REPEATED_WITHIN_MS: i64 = 60_000;
 
-/// After this time, a look at a cart compares it with PostgreSQL. Released versions note no
-/// failovers.
+/// After this time, a look at a cart compares it with PostgreSQL.
 const CHECK_AFTER_S: i64 = 60;
 
 /// The version with which Redis remembers that PostgreSQL has no row. No other writer creates a row

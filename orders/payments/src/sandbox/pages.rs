@@ -63,7 +63,7 @@ fn price(amount: &Value, object: &Value) -> String {
     )
 }
 
-/// Sessions of earlier versions name no methods, and take cards.
+/// A session that names no methods takes cards.
 fn offers(session: &Value, card: &Card) -> bool {
     let kinds = session["payment_method_types"].as_array();
     kinds.map_or(card.kind == "card", |kinds| {

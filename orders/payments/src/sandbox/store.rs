@@ -294,7 +294,7 @@ impl Store {
             .filter(|first| first["created"].as_i64() > Some(forgotten))
         {
             Some(first) if first["request"] == request.as_str() => {
-                // Files of earlier versions have no status.
+                // Older files have no status.
                 let usual = if first["answer"]["error"].is_null() {
                     StatusCode::OK
                 } else {

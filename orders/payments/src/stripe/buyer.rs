@@ -53,7 +53,7 @@ const LOCALES: [(&str, &str); 40] = [
     ("zh-TW", "您的訂單"),
 ];
 
-/// Earlier releases sent it in every language.
+/// The item's name without a known language.
 const DEFAULT_ITEM: &str = "Your order";
 
 pub(super) type Parameters = Vec<(String, String)>;

@@ -416,8 +416,7 @@ impl Effects {
         Ok(parts)
     }
 
-    /// Executes a write-off or a move. Its plan has only the time, because earlier releases would
-    /// receive its parts.
+    /// Executes a write-off or a move. Its plan has only the time.
     async fn correct(
         &self,
         context: &CallContext,

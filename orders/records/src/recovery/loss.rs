@@ -16,7 +16,7 @@ pub struct Loss {
 }
 
 impl Loss {
-    /// An earlier release has noted its loss only as a list of orders.
+    /// An older loss is stored only as a list of orders.
     pub async fn unresumed(sql: &mut PgConnection) -> sqlx::Result<Option<Self>> {
         let find = sqlx::query_as(
             "select min(lost_from) as lost_from, max(lost_until) as lost_until, min(unknown_from) as unknown_from

@@ -248,7 +248,7 @@ impl RewindGuard {
         let restored_at = self.restored_at().await?;
         let mut from = last.checked_until;
         if last.incarnation.is_none() {
-            // The shop is new, or an earlier release has saved no checkpoints.
+            // The shop is new, or has no checkpoint yet.
             let Some(restored_at) = restored_at else {
                 return self.finish(last, None, last.now).await;
             };

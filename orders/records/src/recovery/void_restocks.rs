@@ -36,7 +36,7 @@ pub(super) async fn is_of_former_kind(
     let Some(line) = lines.find(|line| line.sku == *sku) else {
         return Ok(false);
     };
-    // An earlier release of the catalog may have changed the kind since, without a notice.
+    // The kind may have changed again since, without a stored notice.
     if order.placed_at > changed_at + STALE_PRICES {
         return Ok(false);
     }

@@ -26,7 +26,7 @@ pub struct Charge {
     pub ppm: u32,
     pub is_gift_card: bool,
     pub price: Gross,
-    /// What has not gone back. It is negative only after an amount that release `dbca8713` spread over
+    /// What has not gone back. It is negative only after an amount that `legacy` has spread over
     /// refunded goods.
     pub left: Gross,
     /// The part of `left` that staff chose to keep. Only an amount refunds it.

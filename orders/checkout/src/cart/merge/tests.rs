@@ -152,16 +152,16 @@ fn a_sale_that_ends_elsewhere_also_takes_its_unsaved_lines() {
 }
 
 #[test]
-fn copies_of_released_versions_merge_as_they_did() {
-    let released = |cart: &CartRecord| CartRecord {
+fn copies_without_timestamps_keep_what_either_has() {
+    let unstamped = |cart: &CartRecord| CartRecord {
         timestamps: Timestamps::new(),
         ..cart.clone()
     };
     let base = lamp_and_sofa();
-    let home = released(&set(&base, 3, "cup", 1));
-    let row = released(&set(&base, 4, "sofa", 3));
+    let home = unstamped(&set(&base, 3, "cup", 1));
+    let row = unstamped(&set(&base, 4, "sofa", 3));
     assert_eq!(text(&home.merge(&row)), "1 cup, 1 lamp, 3 sofa");
-    assert_eq!(text(&base.merge(&released(&sold(&base, 4)))), "");
+    assert_eq!(text(&base.merge(&unstamped(&sold(&base, 4)))), "");
     assert_eq!(text(&base.merge(&CartRecord::default())), "1 lamp, 2 sofa");
 }
 

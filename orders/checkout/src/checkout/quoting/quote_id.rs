@@ -24,7 +24,7 @@ pub(crate) type PriceHash = [u8; 10];
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct QuoteId {
     pub(crate) price: PriceHash,
-    /// `None` in the ids of released versions, which are only a hash.
+    /// `None` in an id that is only a hash, as older carts have it.
     pub(crate) choices: Option<Choices>,
 }
 
@@ -94,8 +94,8 @@ impl QuoteId {
             };
             Some((*price, Some(choices)))
         };
-        let released = || Some((*hex::decode(text).ok()?.first_chunk()?, None));
-        let (price, choices) = current().or_else(released).unwrap_or((hash(text), None));
+        let only_hash = || Some((*hex::decode(text).ok()?.first_chunk()?, None));
+        let (price, choices) = current().or_else(only_hash).unwrap_or((hash(text), None));
         Self { price, choices }
     }
 }
@@ -142,7 +142,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_id_of_the_largest_cart_fits_and_a_released_id_has_the_same_hash() {
+    fn the_id_of_the_largest_cart_fits_and_its_hash_alone_is_an_id_too() {
         let cart = OrderId::new(Uuid::max());
         let skus: Vec<String> = (0..MAX_CART_SELLERS)
             .map(|n| format!("seller:s{n}:cup"))
@@ -155,9 +155,9 @@ mod tests {
         let read = QuoteId::read(&id);
         assert_eq!(read.choices.map(|choices| choices.cart), Some(cart));
 
-        let released = hex::encode([&read.price[..], &[7; 6]].concat());
-        let released = QuoteId::read(&released);
-        assert_eq!(released.price, read.price);
-        assert_eq!(released.choices, None);
+        let short = hex::encode([&read.price[..], &[7; 6]].concat());
+        let short = QuoteId::read(&short);
+        assert_eq!(short.price, read.price);
+        assert_eq!(short.choices, None);
     }
 }

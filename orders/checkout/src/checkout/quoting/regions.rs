@@ -4,7 +4,7 @@
 
 use texts::{postcode, region};
 
-/// Released clients send no region, so a postcode that names one stands in for it.
+/// A postcode that names a region stands in for a missing one.
 pub(crate) fn given_or_derived(
     country: &str,
     region: Option<&str>,

@@ -27,7 +27,7 @@ pub struct PreparedJoin {
     rows: SignInRows,
     /// The account's older cart, which nobody can buy any more, and the units that it has bought.
     closed: Option<(OrderId, Units)>,
-    /// The id that has closed or sold that cart. Released versions do not name it.
+    /// The id that has closed or sold that cart.
     #[serde(default)]
     closed_by: Option<OrderId>,
     /// The account has orders, with those that it has claimed from the guest.

@@ -1,4 +1,4 @@
-//! The conditions of a new order. They may be stricter than those of an earlier release or setting, so
+//! The conditions of a new order. They may be stricter than those of an earlier attempt, so
 //! a refusal is only a proposal: the inventory still returns the order of a repeated request.
 
 use orders_api::{Address, NO_PAYMENT_METHOD, messages};
@@ -28,8 +28,8 @@ impl Checkouts {
         }
     }
 
-    /// Refuses a validated address that cannot be delivered to or taxed. Released clients send no
-    /// region, so it may be missing unless the price depends on it and the postcode does not name it.
+    /// Refuses a validated address that cannot be delivered to or taxed. The
+    /// region may be missing unless the price depends on it and the postcode does not name it.
     pub async fn check_address(&self, address: &Address) -> Result<(), ProblemResponse> {
         let settings = self.quotes.settings.get().await;
         let country = address.country.parse::<Country>().ok();

@@ -150,7 +150,7 @@ impl Checkouts {
             return Some(Purchase::Unusable(id));
         };
         match asked.difference(key_terms, hold, None) {
-            // The inventory cannot order a request and the hold of an earlier release.
+            // The inventory cannot order a request and a hold without terms.
             Some(Difference::OtherTerms) if held.placed_at_ms <= asked.at_ms => {
                 return Some(Purchase::Unusable(id));
             }

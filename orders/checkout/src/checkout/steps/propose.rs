@@ -86,7 +86,7 @@ impl Checkouts {
         let address = &asked.request.delivery_address;
         let country = address.country.parse().ok();
         let delivery = self.place(country, address.region.as_ref(), &address.postal_code);
-        // The id of a released version has no choices, so those of the last quote count.
+        // If the id has no choices, those of the last quote count.
         let last = || QuoteId::read(&id_of(cart.id, &cart.quote.as_ref()?.priced)).choices;
         let quoted = asked.quote.as_ref();
         let quoted = quoted.and_then(|quote| quote.choices.clone().or_else(last));

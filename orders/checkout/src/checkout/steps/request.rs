@@ -191,7 +191,7 @@ impl Asked {
             let is_same = asks_for(key_terms.unwrap_or(self.terms), made);
             return (!is_same).then_some(Difference::OtherTerms);
         }
-        // An earlier release has made it, or the inventory has forgotten it.
+        // Another command than a checkout has made it, or the inventory has forgotten its terms.
         let memo = found.memo.as_ref().and_then(AcceptedOrder::decode);
         let shown = memo
             .as_ref()

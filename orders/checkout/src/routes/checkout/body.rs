@@ -1,5 +1,5 @@
-//! The body of a checkout. The released [`CheckoutRequest`] can get no further fields, and refuses
-//! unknown ones.
+//! The body of a checkout. It has the terms of [`CheckoutRequest`], and the URLs, which are no part
+//! of them.
 
 use orders_api::{Address, Billing, CheckoutRequest, Contact, WayToPay};
 use serde::Deserialize;

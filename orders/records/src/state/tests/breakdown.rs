@@ -283,7 +283,7 @@ fn taxes_left(state: &OrderState) -> Vec<i64> {
 }
 
 #[test]
-fn a_released_amount_has_the_tax_of_what_the_shopper_keeps_and_reaches_gift_cards_last() {
+fn a_legacy_amount_has_the_tax_of_what_the_shopper_keeps_and_reaches_gift_cards_last() {
     let mut priced = priced(Shop::default(), &BOOK_AND_LAMP);
     priced.quote.lines[0].supply = Supply::GiftCard;
     let mut state = paid(&priced);
@@ -296,7 +296,7 @@ fn a_released_amount_has_the_tax_of_what_the_shopper_keeps_and_reaches_gift_card
 }
 
 #[test]
-fn later_refunds_complete_the_taxes_of_released_ones() {
+fn later_refunds_complete_the_taxes_of_legacy_ones() {
     let lamp = json!({"kind": "returned", "lines": [{"sku": "lamp", "quantity": 1, "restock": true}], "refund": 11_900});
     // `2eb37e8e` spreads an amount over what the shopper keeps, and `dbca8713` over all goods.
     for (covers, left, last_tax) in [(json!({}), [48, 0], 48), (Value::Null, [126, -190], -64)] {
