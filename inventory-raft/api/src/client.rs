@@ -21,14 +21,14 @@ use http_body_util::{BodyExt, Full};
 use storefront_tls::{
     Connector, ExpectedPeer, HttpClient, RequestError, Tls, TlsError, TlsPaths, keep_resolved,
 };
-use storefront_types::{CallContext, LocationId, Page, Problem, ProblemType, ReservationId, Sku};
+use storefront_types::{CallContext, Page, Problem, ProblemType, ReservationId, Sku};
 use tokio::time::timeout;
 
 use crate::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, ClusterView, Consistency,
     ExtendRequest, LedgerPage, MoveRequest, MovementsRequest, Outcome, PurchaseRequest,
     ReceiveRequest, Reservation, ReservationState, ReserveRequest, Shelves, ShelvesRequest,
-    SkuMovement, Stock, StockChange, StockPage, paths, preference_header,
+    SkuMovement, Stock, StockChange, StockPage, paths,
 };
 pub use admin::{AdminClient, AdminError};
 use stream_age::StreamAge;
@@ -72,7 +72,6 @@ pub struct InventoryClient {
     http: HttpClient<Full<Bytes>>,
     members: Arc<Members>,
     deadline: Duration,
-    preference: Option<HeaderValue>,
     witness: Option<Arc<Witness>>,
 }
 
@@ -87,7 +86,6 @@ impl InventoryClient {
             http,
             members: Arc::new(Members::new(addresses)),
             deadline: DEFAULT_DEADLINE,
-            preference: None,
             witness: None,
         }
     }
@@ -115,13 +113,6 @@ impl InventoryClient {
     #[must_use]
     pub fn with_deadline(self, deadline: Duration) -> Self {
         Self { deadline, ..self }
-    }
-
-    /// Makes a client whose sales [prefer](crate::PREFER_HEADER) these locations.
-    #[must_use]
-    pub fn preferring(self, locations: &[LocationId]) -> Self {
-        let preference = HeaderValue::try_from(preference_header(locations)).ok();
-        Self { preference, ..self }
     }
 
     pub async fn reserve(

@@ -37,7 +37,7 @@ pub use placement::{
     InstanceReport, LeaderStatus, LogClock, Placement, PlacementChange, Watermark,
 };
 pub use position::{LogPosition, POSITION_HEADER, SEEN_HEADER};
-pub use preference::{MAX_PREFERRED, PREFER_HEADER, parse_preference, preference_header};
+pub use preference::{MAX_PREFERRED, PREFER_HEADER, parse_preference};
 pub use query::{
     ChangeKind, ClusterView, Leader, MAX_WITHOUT_MEMOS, Member, MemberRole, NodeState, Reservation,
     ReservationChange, ReservationLine, ReservationState, SoldInAdvance, Stock, StockAt,

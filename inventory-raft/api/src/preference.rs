@@ -10,11 +10,6 @@ pub const PREFER_HEADER: &str = "prefer";
 /// Further locations are ignored.
 pub const MAX_PREFERRED: usize = 64;
 
-pub fn preference_header(locations: &[LocationId]) -> String {
-    let names = locations.iter().take(MAX_PREFERRED).map(LocationId::as_str);
-    format!("locations=\"{}\"", names.collect::<Vec<_>>().join(" "))
-}
-
 /// `None` if the header has no such preference.
 pub fn parse_preference(header: &str) -> Option<Vec<LocationId>> {
     let mut preferences = header.split(',');
@@ -30,8 +25,8 @@ mod tests {
     #[test]
     fn the_header_keeps_its_locations_beside_other_preferences() {
         let locations: Vec<LocationId> = ["hamburg", "eu"].map(|at| at.parse().unwrap()).into();
-        let header = format!("respond-async, {}", preference_header(&locations));
-        assert_eq!(parse_preference(&header), Some(locations));
+        let header = r#"respond-async, locations="hamburg eu""#;
+        assert_eq!(parse_preference(header), Some(locations));
         assert_eq!(parse_preference("respond-async"), None);
     }
 }

@@ -94,8 +94,7 @@ where
 }
 
 /// A conflict is followed by some ids from the follower's log. They show the leader where the logs
-/// part, and save it a search of up to a dozen round trips. Earlier releases neither send nor read
-/// them.
+/// part, and save it a search of up to a dozen round trips.
 fn result_message(result: AppendResult<TypeConfig>) -> io::Result<Bytes> {
     let log_ids = match &result {
         Err(AppendError::Conflict { hint, .. }) => hint.clone().map(|hint| hint.log_ids),
@@ -119,18 +118,10 @@ fn decode_result(message: &[u8]) -> Decoded<AppendResult<TypeConfig>> {
     Ok(result)
 }
 
-/// A request, and for how many milliseconds its leader has had no contact with a quorum. The
-/// previous release does not send this time, and counts as connected.
+/// A request, and for how many milliseconds its leader has had no contact with a quorum.
 fn decode_request(message: &[u8]) -> Decoded<(Request, Option<u64>)> {
     let (Coded(request), rest) = postcard::take_from_bytes(message)?;
-    Ok((
-        request,
-        if rest.is_empty() {
-            Some(0)
-        } else {
-            postcard::from_bytes(rest)?
-        },
-    ))
+    Ok((request, postcard::from_bytes(rest)?))
 }
 
 /// Requests to a peer that have no result yet.
@@ -285,10 +276,9 @@ async fn next_in_time<T>(
     }
 }
 
-/// Returns true if the request has an older vote than its committed index. The leader of a release
-/// with openraft 0.10.0-alpha.37 reads its vote first, so it can send this if it loses the leadership
-/// and wins it again in between. This node would then commit an old entry that the cluster has
-/// replaced.
+/// Returns true if the request has an older vote than its committed index. A leader that reads its
+/// vote first can send this if it loses the leadership and wins it again in between. This node would
+/// then commit an old entry that the cluster has replaced.
 fn mixes_terms(request: &Request) -> bool {
     let is_mixed = request
         .leader_commit
@@ -439,12 +429,12 @@ mod tests {
     }
 
     #[test]
-    fn the_hint_of_a_conflict_follows_the_bytes_that_earlier_releases_read() {
+    fn the_hint_of_a_conflict_follows_its_result() {
         let id = |index| LogId {
             leader_id: Vote::new(4, 1).leader_id,
             index,
         };
-        let released: &[u8] = &[1, 0, 4, 1, 9];
+        let result: &[u8] = &[1, 0, 4, 1, 9];
         for (log_ids, more) in [
             (None, vec![]),
             (Some(vec![]), vec![0]),
@@ -454,13 +444,11 @@ mod tests {
                 log_id: id(9),
                 hint: log_ids.map(ConflictHint::new),
             });
-            let golden: Vec<u8> = [released, more.as_slice()].concat();
+            let golden: Vec<u8> = [result, more.as_slice()].concat();
             let framed = result_message(conflict.clone()).unwrap();
             assert_eq!(&framed[4..], golden.as_slice());
             assert_eq!(decode_result(&golden).unwrap(), conflict);
         }
-        let read = postcard::from_bytes::<(u8, u8, u64, u64, u64)>(&[1, 0, 4, 1, 9, 0]);
-        assert!(read.is_ok(), "postcard refuses bytes after a value");
     }
 
     fn decode_text(message: &[u8]) -> Decoded<String> {

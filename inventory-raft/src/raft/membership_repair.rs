@@ -1,8 +1,8 @@
 //! Finishes membership changes that a leader left incomplete. openraft leaves this to the
 //! application.
 //!
-//! The leader of an earlier release changes a voter in two steps. Between them, an entry needs a
-//! majority of the old voters and of the new ones. If it dies between the steps, the cluster can stop
+//! A stored log can have a change of a voter in two steps. Between them, an entry needs a
+//! majority of the old voters and of the new ones. If the leader died between them, the cluster can stop
 //! at the loss of one node. And a leader that lost its vote should not go on leading.
 
 use std::{collections::BTreeSet, time::Duration};

@@ -486,7 +486,7 @@ impl RaftNode {
         })
     }
 
-    /// [`Self::state_age`] as a time, or the epoch. Edges of earlier releases ignore times before the
+    /// [`Self::state_age`] as a time, or the epoch. A reader may ignore times before the
     /// latest one, so it uses the agreed time.
     pub(crate) fn as_of(&self) -> LogTime {
         let now = self.agreed_time();

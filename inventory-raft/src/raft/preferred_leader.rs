@@ -129,7 +129,7 @@ impl PreferredLeader {
         let position = |region: &str| self.regions.iter().position(|listed| listed == region);
         let preference = |(id, region): &&(u64, String)| {
             let is_guess = position(region).is_some();
-            // A region without a report may run an earlier release, or restart its `orders`. That is
+            // A region without a report may just restart its `orders`. That is
             // no reason to leave it, unless the primary is known to be elsewhere.
             let may_be_near = primary.is_none_or(|primary| {
                 primary == region || (is_guess && position(primary).is_some())

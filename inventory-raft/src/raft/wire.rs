@@ -182,7 +182,7 @@ impl Format for SnapshotResponse<TypeConfig> {
     }
 }
 
-/// Golden bytes, from the definitions of openraft 0.10.0-alpha.37, which released nodes serialize.
+/// Golden bytes, which all versions of a node share.
 #[cfg(test)]
 mod tests {
     use openraft::EntryPayload;

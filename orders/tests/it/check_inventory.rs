@@ -23,7 +23,7 @@ fn says(inventory: impl Display, timeout: &str, code: i32, part: &str) {
 }
 
 /// Names itself as the leader, and has no route for checkouts.
-async fn released_leader(running: &Running) -> String {
+async fn outdated_leader(running: &Running) -> String {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let address = listener.local_addr().unwrap().to_string();
     let view = running.inventory.cluster(&context()).await.unwrap();
@@ -40,8 +40,8 @@ async fn released_leader(running: &Running) -> String {
 async fn only_an_older_inventory_holds_the_upgrade_back() {
     let running = Running::start().await;
     says(&running.inventory_address, "30s", 0, "is ready");
-    let released = released_leader(&running).await;
-    says(released, "30s", 4, "Upgrade the inventory before `orders`");
+    let outdated = outdated_leader(&running).await;
+    says(outdated, "30s", 4, "Upgrade the inventory before `orders`");
 }
 
 #[test]

@@ -14,7 +14,7 @@ use tokio::time::timeout;
 use super::{
     Called, ClientError, InventoryClient, Witness, not_executed, request, view::LeaderView,
 };
-use crate::{ClusterView, LEADER_HEADER, Outcome, PREFER_HEADER, Refusal, TERM_HEADER, paths};
+use crate::{ClusterView, LEADER_HEADER, Outcome, Refusal, TERM_HEADER, paths};
 
 /// Time limit of one attempt. A node answers a proposal within 4 s.
 const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(4_500);
@@ -292,15 +292,10 @@ impl InventoryClient {
         limit: Duration,
     ) -> Attempt {
         // Ignore an invalid address, because another one may be valid.
-        let Ok(mut request) = request(context, address, path, body) else {
+        let Ok(request) = request(context, address, path, body) else {
             self.members.failed(address);
             return Attempt::NotExecuted;
         };
-        if let Some(preference) = &self.preference {
-            request
-                .headers_mut()
-                .insert(PREFER_HEADER, preference.clone());
-        }
         timeout(limit, self.exchange(address, request, witness))
             .await
             .unwrap_or_else(|_| {

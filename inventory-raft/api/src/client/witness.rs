@@ -98,7 +98,7 @@ impl Witness {
         shown
     }
 
-    /// A node of an earlier release sends no position.
+    /// A response may have no position.
     pub(super) fn note(&self, shown: &Shown, response: &HeaderMap) {
         let json = response.get(POSITION_HEADER).map(HeaderValue::as_bytes);
         if let Some(answer) = json.and_then(|json| serde_json::from_slice(json).ok()) {
@@ -149,7 +149,7 @@ impl InventoryClient {
         known.positions().find(|seen| seen.is_lost).cloned()
     }
 
-    /// The next leader may run an earlier release, which ignores positions.
+    /// The next leader may ignore positions.
     pub(super) async fn may_sell(&self) -> Called<()> {
         let Some(witness) = &self.witness else {
             return Ok(());
