@@ -7,7 +7,7 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
-use notifications_api::SubscriberWithSource;
+use notifications_api::Subscriber;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use storefront_service::Context;
 use storefront_types::{Page, Problem, ProblemType};
@@ -33,14 +33,13 @@ const COLUMNS: [&str; 5] = [
     "Source",
 ];
 
-fn row(listed: &SubscriberWithSource) -> [String; 5] {
-    let subscriber = &listed.subscriber;
+fn row(subscriber: &Subscriber) -> [String; 5] {
     [
         spreadsheet::text(&subscriber.address),
         spreadsheet::text(&subscriber.language),
         spreadsheet::moment(subscriber.confirmed_at.to_offset(UtcOffset::UTC)),
         spreadsheet::text(subscriber.unsubscribe.as_deref().unwrap_or_default()),
-        listed.source.as_str().to_owned(),
+        subscriber.source.as_str().to_owned(),
     ]
 }
 
@@ -67,11 +66,11 @@ pub(crate) async fn subscribers(
                 &serde_json::to_value(problem).unwrap_or_default(),
             );
         }
-        let page: Page<SubscriberWithSource> =
-            match reader.read(&format!("newsletter?cursor={cursor}")).await {
-                Ok(page) => page,
-                Err(problem) => return problem.into_response(),
-            };
+        let page: Page<Subscriber> = match reader.read(&format!("newsletter?cursor={cursor}")).await
+        {
+            Ok(page) => page,
+            Err(problem) => return problem.into_response(),
+        };
         for subscriber in &page.items {
             written = written.and_then(|()| sheet.write_record(row(subscriber)));
         }

@@ -13,7 +13,7 @@ use accounts_api::StaffToken;
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
-use orders_api::BusinessWithDetails;
+use orders_api::StoredBusiness;
 use serde::de::DeserializeOwned;
 use serde_json::Value as Json;
 use storefront_service::ProblemResponse;
@@ -74,10 +74,10 @@ pub(crate) struct Home {
 }
 
 impl Home {
-    fn of(read: &BusinessWithDetails) -> Self {
+    fn of(read: &StoredBusiness) -> Self {
         Self {
-            zone: read.business.zone.parse().unwrap_or_default(),
-            country: read.details.profile(),
+            zone: read.zone.parse().unwrap_or_default(),
+            country: read.country.map(Profile::of),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 use std::{collections::HashMap, sync::Arc, time::Duration};
 
-use orders_api::{ContractText, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest};
+use orders_api::{ContractText, OrderToNotify, OrdersToTell, OrdersToTellRequest};
 use serde::Deserialize;
 use storefront_service::database::Pool;
 use storefront_types::OrderId;
@@ -88,7 +88,7 @@ impl<'a> Batch<'a> {
     }
 
     /// Returns `None` if `orders` no longer has the order.
-    pub(crate) async fn order(&self, id: OrderId) -> Result<Option<OrderWithBrowsers>, String> {
+    pub(crate) async fn order(&self, id: OrderId) -> Result<Option<OrderToNotify>, String> {
         let mut orders = self.read().await.orders.iter();
         match orders.find(|order| order.detail.order.id == id) {
             Some(order) => Ok(Some(order.clone())),

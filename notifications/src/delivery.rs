@@ -5,7 +5,7 @@ use std::time::Duration;
 use catalog_api::{CurrentBrand, SellerNotice};
 use notifications_api::{ConsentSource, NoticeDetails, NoticeKind, Recipient};
 use orders_api::{
-    BankAccountNotice, ConsumerRules, OrderWithBrowsers, PaymentLinkNotice, PushSubscription,
+    BankAccountNotice, ConsumerRules, OrderToNotify, PaymentLinkNotice, PushSubscription,
 };
 use serde::Deserialize;
 use storefront_service::background_context;
@@ -247,7 +247,7 @@ impl Delivery {
             return Ok("no-browser");
         }
         let found = batch.order(facts.order_id).await.map_err(Failure::Later)?;
-        let Some(OrderWithBrowsers {
+        let Some(OrderToNotify {
             mut detail,
             browsers,
             consumer_rules,

@@ -5,9 +5,7 @@ use std::{sync::Arc, time::Duration};
 use axum::{Json, extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
 use minijinja::{context, value::Serde};
-use notifications_api::{
-    ConsentSource, NewsletterRequest, Subscriber, SubscriberWithSource, messages, paths,
-};
+use notifications_api::{ConsentSource, NewsletterRequest, Subscriber, messages, paths};
 use orders_api::CLIENT_HEADER;
 use serde::Deserialize;
 use storefront_service::database::Pool;
@@ -225,11 +223,11 @@ pub(crate) fn staff_routes() -> OpenApiRouter<Subscribers> {
 
 /// Lists the addresses that get the newsletter, with the source and the date of their consent.
 #[utoipa::path(get, path = "/admin/v1/newsletter", params(SubscribersQuery), extensions(("x-permission" = json!("export"))),
-    responses((status = 200, body = Page<SubscriberWithSource>)))]
+    responses((status = 200, body = Page<Subscriber>)))]
 async fn subscribers(
     State(Subscribers { sql, stop_list }): State<Subscribers>,
     StrictQuery(query): StrictQuery<SubscribersQuery>,
-) -> Result<Json<Page<SubscriberWithSource>>, ProblemResponse> {
+) -> Result<Json<Page<Subscriber>>, ProblemResponse> {
     let limit = query.limit.unwrap_or(PAGE);
     if !(1..=PAGE).contains(&limit) {
         return Err(invalid_field("limit", messages::out_of_range(PAGE)));
@@ -250,15 +248,15 @@ async fn subscribers(
         .into_iter()
         .map(|(address, language, confirmed_at, source)| {
             let to = Target::stored(&address);
-            let subscriber = Subscriber {
+            let source = source.as_deref().and_then(ConsentSource::parse);
+            Subscriber {
                 unsubscribe: to.and_then(|to| stop_list.link(&to, Topic::Newsletter, &language)),
                 address,
                 language,
                 confirmed_at,
-            };
-            let source = source.as_deref().and_then(ConsentSource::parse);
-            SubscriberWithSource::new(subscriber, source.unwrap_or_default())
+                source: source.unwrap_or_default(),
+            }
         });
-    let last = |last: &SubscriberWithSource| last.subscriber.address.clone();
+    let last = |last: &Subscriber| last.address.clone();
     Ok(Json(Page::first(items.collect(), limit, last)))
 }

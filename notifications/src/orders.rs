@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use http::StatusCode;
 use orders_api::{
-    BankAccountNotice, ContractText, ContractTexts, OrderWithBrowsers, OrdersToTell,
+    BankAccountNotice, ContractText, ContractTexts, OrderToNotify, OrdersToTell,
     OrdersToTellRequest, PartForSeller, PaymentLinkNotice, PublicBusiness, SkuOnSale, SkusOnSale,
     StockRequest, VoidedPayment, paths,
 };
@@ -44,7 +44,7 @@ impl Orders {
     }
 
     /// Returns `None` if `orders` no longer has the order. An error says why no instance responded.
-    pub(crate) async fn order(&self, id: OrderId) -> Result<Option<OrderWithBrowsers>, String> {
+    pub(crate) async fn order(&self, id: OrderId) -> Result<Option<OrderToNotify>, String> {
         let path = paths::INTERNAL_ORDER.replace("{id}", &id.to_string());
         self.find(&path).await
     }

@@ -287,24 +287,21 @@ pub struct AdminListItem {
 
 /// The synonyms of one language.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields, from = "SynonymsAsRead")]
+#[serde(deny_unknown_fields)]
 pub struct Synonyms {
     /// `sofa, couch` makes words equal. With `pants => trousers`, a search for pants also finds
     /// trousers.
     #[schema(max_items = 5000)]
     pub rules: Vec<String>,
-}
-
-crate::versioned::read_with_version! {
-    SynonymsAsRead for Synonyms {
-        rules: Vec<String>,
-    }
+    /// Ignored, so that a client can send the setting back as it has read it.
+    #[serde(default, skip_serializing)]
+    pub version: Option<i64>,
 }
 
 /// Lists some products higher or lower. Each step counts like twice as many orders. Steps of a
 /// product, its brand and its categories add up.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields, from = "BoostsAsRead")]
+#[serde(default, deny_unknown_fields)]
 pub struct Boosts {
     /// By product id.
     pub products: BTreeMap<String, i8>,
@@ -312,13 +309,28 @@ pub struct Boosts {
     pub brands: BTreeMap<String, i8>,
     /// By slug.
     pub categories: BTreeMap<String, i8>,
+    /// Ignored, so that a client can send the setting back as it has read it.
+    #[serde(default, skip_serializing)]
+    pub version: Option<i64>,
 }
 
-crate::versioned::read_with_version! {
-    #[serde(default)]
-    BoostsAsRead for Boosts {
-        products: BTreeMap<String, i8>,
-        brands: BTreeMap<String, i8>,
-        categories: BTreeMap<String, i8>,
+#[cfg(test)]
+mod tests {
+    use serde_json::{from_value, json};
+
+    use super::*;
+    use crate::ShopProfile;
+
+    #[test]
+    fn a_setting_ignores_its_version_and_refuses_other_fields() {
+        let read = json!({"version": 3});
+        let shop: ShopProfile = from_value(read.clone()).unwrap();
+        assert_eq!(json!(shop), json!(ShopProfile::default()));
+        let boosts: Boosts = from_value(read).unwrap();
+        assert_eq!(json!(boosts), json!(Boosts::default()));
+        let synonyms: Synonyms = from_value(json!({"rules": ["a, b"], "version": 3})).unwrap();
+        assert_eq!(json!(synonyms), json!({"rules": ["a, b"]}));
+        assert!(from_value::<Synonyms>(json!({})).is_err());
+        assert!(from_value::<ShopProfile>(json!({"revision": 3})).is_err());
     }
 }

@@ -3,10 +3,12 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::shop::{ShopProfile, UNNAMED};
+use crate::{
+    shop::{ShopProfile, UNNAMED},
+    theme::ThemeSettings,
+};
 
-/// The images that [`ShopProfile`] lacks. Released versions refuse a profile with unknown fields,
-/// so these have their own setting.
+/// The images of the brand besides the logo. They are a setting of their own.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct BrandImages {
     /// URL of the icon in browser tabs and on home screens.
@@ -26,10 +28,11 @@ pub struct Branding {
     pub color: Option<String>,
     pub logo: Option<String>,
     pub images: BrandImages,
+    pub theme: ThemeSettings,
 }
 
 impl Branding {
-    pub fn new(profile: &ShopProfile, images: BrandImages) -> Self {
+    pub fn new(profile: &ShopProfile, images: BrandImages, theme: ThemeSettings) -> Self {
         Self {
             name: match profile.name.as_str() {
                 UNNAMED => String::new(),
@@ -38,6 +41,7 @@ impl Branding {
             color: profile.color.clone(),
             logo: profile.logo.clone(),
             images,
+            theme,
         }
     }
 }

@@ -8,9 +8,9 @@ use storefront_tls::Peers;
 use storefront_types::{CallContext, Problem, ProblemType, SellerId, Sku};
 
 use crate::{
-    BrandImages, Branding, CatalogChange, FrontEndSettings, Goods, GoodsRequest, PriceQuotes,
-    PricesRequest, ProductNames, SellerHold, SellerHoldReason, SellerNotice, SellerPause,
-    SellerRecord, SellerState, ShopProfile, paths,
+    Branding, CatalogChange, FrontEndSettings, Goods, GoodsRequest, PriceQuotes, PricesRequest,
+    ProductNames, SellerHold, SellerHoldReason, SellerNotice, SellerPause, SellerRecord,
+    SellerState, ShopProfile, paths,
 };
 
 /// Longest wait for prices. Each catalog gets an equal share of it.
@@ -69,14 +69,7 @@ impl CatalogClient {
     }
 
     pub async fn brand(&self, context: &CallContext) -> Result<Branding, ClientError> {
-        match self.get(context, paths::BRAND).await {
-            // An older catalog lacks the route.
-            Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => {
-                let profile = self.shop(context).await?;
-                Ok(Branding::new(&profile, BrandImages::default()))
-            }
-            brand => brand,
-        }
+        self.get(context, paths::BRAND).await
     }
 
     /// `None` from an older catalog, which lacks the route.

@@ -22,7 +22,6 @@ mod seller;
 mod shop;
 mod supply;
 mod theme;
-mod versioned;
 
 pub use admin::{
     AdminListItem, AdminProduct, Boosts, Contents, ContentsUnit, ImageFields, ProductFields,
@@ -57,7 +56,7 @@ pub use seller::{
 };
 pub use shop::{MenuLink, OwnPage, ShopProfile, SitemapPart, SitemapProduct, Texts, UNNAMED};
 pub use supply::{KindChange, Supply, UNLIMITED_BACKORDERS};
-pub use theme::{BrandingWithTheme, ColorScheme, ImageRatio, ThemeSettings};
+pub use theme::{ColorScheme, ImageRatio, ThemeSettings};
 
 /// A drill begins the handles of its products like this.
 pub const TEST_HANDLE_PREFIX: &str = "chaos-drill-";
@@ -87,7 +86,7 @@ pub mod paths {
     pub const BUY_AGAIN: &str = "/v1/me/buy-again";
     /// Name, look and own pages of the shop.
     pub const SHOP: &str = "/v1/shop";
-    /// [`crate::BrandingWithTheme`]. It needs no PostgreSQL. Internal.
+    /// [`crate::Branding`]. It needs no PostgreSQL. Internal.
     pub const BRAND: &str = "/internal/v1/brand";
     /// [`crate::FrontEndSettings`]. It needs no PostgreSQL. Internal.
     pub const FRONT_END: &str = "/internal/v1/front-end";

@@ -18,7 +18,7 @@ pub type Texts = BTreeMap<String, String>;
 
 /// `GET /v1/shop`. `PATCH /admin/v1/shop` takes a JSON merge patch (RFC 7396) of these fields.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default, deny_unknown_fields, from = "ProfileAsRead")]
+#[serde(default, deny_unknown_fields)]
 pub struct ShopProfile {
     #[schema(min_length = 1, max_length = 100)]
     pub name: String,
@@ -67,27 +67,9 @@ pub struct ShopProfile {
     /// current ones.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub moved_categories: BTreeMap<String, String>,
-}
-
-crate::versioned::read_with_version! {
-    #[serde(default)]
-    ProfileAsRead for ShopProfile {
-        name: String,
-        languages: Vec<String>,
-        currencies: BTreeMap<String, Currency>,
-        logo: Option<String>,
-        color: Option<String>,
-        headline: Texts,
-        description: Texts,
-        menu: Vec<MenuLink>,
-        blocks: Vec<Block>,
-        newsletter_in_footer: bool,
-        pages: BTreeMap<String, OwnPage>,
-        categories: BTreeMap<String, Texts>,
-        options: BTreeMap<String, Texts>,
-        category_order: BTreeMap<String, i32>,
-        moved_categories: BTreeMap<String, String>,
-    }
+    /// Ignored, so that a client can send the setting back as it has read it.
+    #[serde(default, skip_serializing)]
+    pub version: Option<i64>,
 }
 
 impl ShopProfile {
@@ -153,6 +135,7 @@ impl Default for ShopProfile {
             options: BTreeMap::new(),
             category_order: BTreeMap::new(),
             moved_categories: BTreeMap::new(),
+            version: None,
         }
     }
 }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-use crate::{brand::Branding, shop::Texts};
+use crate::shop::Texts;
 
 /// The look of the storefront, and the home page's texts for search engines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -40,20 +40,4 @@ pub enum ColorScheme {
     Automatic,
     Light,
     Dark,
-}
-
-/// `GET /internal/v1/brand`, with all its members.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct BrandingWithTheme {
-    #[serde(flatten)]
-    pub branding: Branding,
-    #[serde(default)]
-    pub theme: ThemeSettings,
-}
-
-impl BrandingWithTheme {
-    pub fn new(branding: Branding, theme: ThemeSettings) -> Self {
-        Self { branding, theme }
-    }
 }

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use orders_api::{PriceRules, PriceRulesWithBusiness, paths};
+use orders_api::{PriceRules, paths};
 use sqlx::{PgConnection, types::Json};
 use storefront_service::database::Pool;
 use storefront_service::{background_context, jobs::Job};
@@ -21,12 +21,8 @@ const INTERVAL: Duration = Duration::from_millis(500);
 const START: Duration = Duration::from_secs(5);
 
 pub async fn read(sql: &mut PgConnection) -> Result<PriceRules, sqlx::Error> {
-    Ok(read_with_business(sql).await?.rules)
-}
-
-async fn read_with_business(sql: &mut PgConnection) -> Result<PriceRulesWithBusiness, sqlx::Error> {
     let find = "select content from search_setting where name = $1";
-    let found: Option<Json<PriceRulesWithBusiness>> = sqlx::query_scalar(find)
+    let found: Option<Json<PriceRules>> = sqlx::query_scalar(find)
         .bind(PRICE_RULES)
         .fetch_optional(sql)
         .await?;
@@ -59,7 +55,7 @@ async fn update(
     pool: &Pool,
     orders: &Peers,
     settings: Option<String>,
-    stored: &mut Option<(String, PriceRulesWithBusiness)>,
+    stored: &mut Option<(String, PriceRules)>,
 ) -> anyhow::Result<()> {
     let answer = orders
         .get(&background_context(), paths::PRICE_RULES)
@@ -69,13 +65,13 @@ async fn update(
         "`orders` responded with {}",
         answer.status()
     );
-    let rules: PriceRulesWithBusiness = serde_json::from_slice(answer.body())?;
+    let rules: PriceRules = serde_json::from_slice(answer.body())?;
     let known = settings.map(|settings| (settings, rules.clone()));
     if known.is_some() && known == *stored {
         return Ok(());
     }
     *stored = None;
-    let before = read_with_business(&mut *pool.acquire().await?).await?;
+    let before = read(&mut *pool.acquire().await?).await?;
     if before == rules {
         *stored = known;
         return Ok(());

@@ -10,9 +10,9 @@ use axum::{
     routing::{get, post},
 };
 use catalog_api::{
-    Branding, BrandingWithTheme, CatalogChange, Category, Collection, Goods, GoodsRequest, Layout,
-    MAX_PRICE_SKUS, PriceQuotes, PricesRequest, ProductDetails, ProductNames, ProductPage,
-    ShopProfile, messages, paths,
+    Branding, CatalogChange, Category, Collection, Goods, GoodsRequest, Layout, MAX_PRICE_SKUS,
+    PriceQuotes, PricesRequest, ProductDetails, ProductNames, ProductPage, ShopProfile, messages,
+    paths,
 };
 use catalog_products::{
     collections::CollectionFields,
@@ -21,7 +21,7 @@ use catalog_products::{
     store::SHOP,
 };
 use http::{HeaderMap, header};
-use orders_api::{PriceRules, PriceRulesWithBusiness, paths::PRICE_RULES};
+use orders_api::{PriceRules, paths::PRICE_RULES};
 use serde::Deserialize;
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery, invalid, invalid_field, page_limit,
@@ -284,19 +284,15 @@ async fn brand(
     State(catalog): State<Catalog>,
     headers: HeaderMap,
 ) -> Result<Response, ProblemResponse> {
-    let (mut brand, theme) = catalog
+    let mut brand = catalog
         .read(|snapshot, _| {
             let state = &snapshot.state;
-            (
-                Branding::new(&state.shop, state.brand_images.clone()),
-                state.theme.clone(),
-            )
+            Branding::new(&state.shop, state.brand_images.clone(), state.theme.clone())
         })
         .await?;
     if let Some(name) = catalog.first_name.filter(|_| brand.name.is_empty()) {
         name.trim().clone_into(&mut brand.name);
     }
-    let brand = BrandingWithTheme::new(brand, theme);
     Ok(cacheable_json(&headers, &brand, SHOP))
 }
 
@@ -459,9 +455,9 @@ async fn price_rules(
     headers: HeaderMap,
 ) -> Result<Response, ProblemResponse> {
     let rules = catalog
-        .read(|snapshot, _| {
-            let rules = PriceRules::clone(&snapshot.state.price_rules);
-            PriceRulesWithBusiness::new(rules, snapshot.state.business.clone())
+        .read(|snapshot, _| PriceRules {
+            business: snapshot.state.business.clone(),
+            ..PriceRules::clone(&snapshot.state.price_rules)
         })
         .await?;
     Ok(cacheable_json(&headers, &rules, SHOP))

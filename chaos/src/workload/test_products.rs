@@ -7,7 +7,7 @@ use anyhow::{Context, ensure};
 use catalog_api::{AdminListItem, ProductPage, ShopProfile, paths};
 use deploy_api::{ProcessKind, Topology};
 use inventory_api::{AdjustRequest, Consistency, InventoryClient, OutcomeCode, ReceiveRequest};
-use orders_api::BusinessDetails;
+use orders_api::StoredBusiness;
 use reqwest::{Client, Method};
 use serde_json::{Value, json};
 use storefront_types::{
@@ -164,7 +164,7 @@ pub(super) async fn create(topology: &Topology, kinds: &[Kind]) -> anyhow::Resul
 async fn country(topology: &Topology) -> anyhow::Result<Option<Country>> {
     let orders = Staff::of(topology, ProcessKind::Orders)?;
     let request = orders.request(Method::GET, orders_api::paths::admin::BUSINESS)?;
-    let business: BusinessDetails = send(request).await?.json().await?;
+    let business: StoredBusiness = send(request).await?.json().await?;
     Ok(business.country)
 }
 

@@ -5,8 +5,6 @@ use storefront_types::enum_names;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::Subscriber;
-
 /// Changes or addresses in one request. With the longest addresses, they still fit into a JSON body.
 pub const MAX_CONSENTS: usize = 100;
 
@@ -36,22 +34,6 @@ enum_names!(
     Import = "import",
     Legacy = "legacy"
 );
-
-/// A subscriber, and where they agreed.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
-pub struct SubscriberWithSource {
-    #[serde(flatten)]
-    pub subscriber: Subscriber,
-    #[serde(default)]
-    pub source: ConsentSource,
-}
-
-impl SubscriberWithSource {
-    pub fn new(subscriber: Subscriber, source: ConsentSource) -> Self {
-        Self { subscriber, source }
-    }
-}
 
 /// A consent that was given or withdrawn.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

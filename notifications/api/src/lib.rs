@@ -14,7 +14,7 @@ use utoipa::ToSchema;
 
 pub use channels::Channels;
 pub use client::{ClientError, NotificationsClient};
-pub use consent::{ConsentChange, ConsentSource, MAX_CONSENTS, SubscriberWithSource};
+pub use consent::{ConsentChange, ConsentSource, MAX_CONSENTS};
 
 /// The languages of messages. The first one is the default.
 pub const LANGUAGES: [&str; 2] = ["en", "de"];
@@ -171,6 +171,7 @@ pub struct NoticeDetails {
 
 /// An address whose owner confirmed that they want the newsletter.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = SubscriberWithSource)]
 pub struct Subscriber {
     pub address: String,
     pub language: String,
@@ -180,6 +181,8 @@ pub struct Subscriber {
     /// The link that ends the newsletter for this address. It belongs into each letter, and into its
     /// header `List-Unsubscribe` (RFC 8058).
     pub unsubscribe: Option<String>,
+    #[serde(default)]
+    pub source: ConsentSource,
 }
 
 /// `POST /admin/v1/templates/{name}/{language}/preview`.

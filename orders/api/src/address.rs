@@ -207,12 +207,6 @@ impl Address {
         mistakes
     }
 
-    /// Names each wrong field and the reason.
-    #[deprecated = "use `checked`, which also returns the cleaned address"]
-    pub fn mistakes(&self) -> Vec<(&'static str, String)> {
-        self.clone().checked().err().unwrap_or_default()
-    }
-
     fn wrong_fields(&self) -> Vec<(&'static str, Message)> {
         let needed = [
             ("name", &self.name),

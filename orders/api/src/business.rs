@@ -5,8 +5,6 @@ use storefront_types::Country;
 use texts::country::Profile;
 use utoipa::ToSchema;
 
-use crate::PriceRules;
-
 /// What invoices say about the seller, and the time on the shop's clocks.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default, deny_unknown_fields)]
@@ -27,6 +25,15 @@ pub struct Business {
     /// its country. Without a country, it has that of its default market, or UTC if there are several.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
+    /// Where the business is established. It decides formats, units and the wording of documents.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub country: Option<Country>,
+    /// Public. Customers write to it.
+    #[schema(max_length = 254)]
+    pub email: String,
+    /// Public, as staff wrote it.
+    #[schema(max_length = 40)]
+    pub phone: String,
 }
 
 /// `GET /admin/v1/business`.
@@ -38,58 +45,29 @@ pub struct StoredBusiness {
     pub contact: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
+    /// Where the business is established. It decides formats, units and the wording of documents.
+    pub country: Option<Country>,
+    /// Public. Customers write to it.
+    #[serde(default)]
+    #[schema(max_length = 254)]
+    pub email: String,
+    /// Public, as staff wrote it.
+    #[serde(default)]
+    #[schema(max_length = 40)]
+    pub phone: String,
     /// The zone that counts: `time_zone`, or the one that follows from the country.
     pub zone: String,
-    /// The URL of the storefront, without a slash at the end. Older versions do not send it.
+    /// The URL of the storefront, without a slash at the end.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shop_url: Option<String>,
     /// The `ETag`. It is 0 until staff save the business for the first time.
     pub version: i64,
 }
 
-/// The fields of `/admin/v1/business` that [`Business`] lacks.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(default)]
-#[non_exhaustive]
-pub struct BusinessDetails {
-    /// Where the business is established. It decides formats, units and the wording of documents.
-    pub country: Option<Country>,
-    /// Public. Customers write to it.
-    #[schema(max_length = 254)]
-    pub email: String,
-    /// Public, as staff wrote it.
-    #[schema(max_length = 40)]
-    pub phone: String,
-}
-
-impl BusinessDetails {
-    /// `None` for a shop that has not named its country.
-    pub fn profile(&self) -> Option<&'static Profile> {
-        self.country.map(Profile::of)
-    }
-}
-
-/// `GET /admin/v1/business`, with all fields.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct BusinessWithDetails {
-    #[serde(flatten)]
-    pub business: StoredBusiness,
-    #[serde(flatten)]
-    pub details: BusinessDetails,
-}
-
-impl BusinessWithDetails {
-    pub fn new(business: StoredBusiness, details: BusinessDetails) -> Self {
-        Self { business, details }
-    }
-}
-
 /// `GET /internal/v1/business`: what pages and messages say about the business. A text that staff
 /// have not entered is empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct PublicBusiness {
     pub name: String,
     /// In lines.
@@ -101,44 +79,8 @@ pub struct PublicBusiness {
 }
 
 impl PublicBusiness {
-    pub fn new(business: Business, details: BusinessDetails) -> Self {
-        Self {
-            name: business.name,
-            address: business.address,
-            tax_number: business.tax_number,
-            country: details.country,
-            email: details.email,
-            phone: details.phone,
-        }
-    }
-
     /// `None` for a shop that has not named its country.
     pub fn profile(&self) -> Option<&'static Profile> {
         self.country.map(Profile::of)
-    }
-}
-
-/// `GET /internal/v1/price-rules`, with all fields. The catalog's copy takes the business to the
-/// edges.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
-pub struct PriceRulesWithBusiness {
-    #[serde(flatten)]
-    pub rules: PriceRules,
-    #[serde(default)]
-    pub business: PublicBusiness,
-    /// The country whose markets the shop got as a new shop. The catalog then presets its language
-    /// and currency.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub presets_of: Option<Country>,
-}
-
-impl PriceRulesWithBusiness {
-    pub fn new(rules: PriceRules, business: PublicBusiness) -> Self {
-        Self {
-            rules,
-            business,
-            presets_of: None,
-        }
     }
 }

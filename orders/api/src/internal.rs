@@ -50,9 +50,9 @@ pub struct PushSubscription {
     pub auth: String,
 }
 
-/// `GET /internal/v1/orders/{id}`.
+/// `GET /internal/v1/orders/{id}`: an order, and what else a message about it needs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct OrderWithBrowsers {
+pub struct OrderToNotify {
     #[serde(flatten)]
     pub detail: OrderDetail,
     #[serde(default)]
@@ -89,7 +89,7 @@ pub struct OrdersToTellRequest {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct OrdersToTell {
     /// Lacks orders that do not exist, and those that could not be read in time.
-    pub orders: Vec<OrderWithBrowsers>,
+    pub orders: Vec<OrderToNotify>,
     pub without_browsers: Vec<OrderId>,
 }
 

@@ -58,10 +58,7 @@ pub use assistants::{AssistantPlatform, Assistants, PlatformKey, StoredAssistant
 pub use balance::{ManualPayment, OrderBalance, PaymentStatus};
 pub use bank_account::BankAccountNotice;
 pub use billing::Billing;
-pub use business::{
-    Business, BusinessDetails, BusinessWithDetails, PriceRulesWithBusiness, PublicBusiness,
-    StoredBusiness,
-};
+pub use business::{Business, PublicBusiness, StoredBusiness};
 pub use cart::{
     Cart, CartChange, CartLine, CartRefusal, CartRemoveRequest, CartRequest, CartUpdateRequest,
     MAX_CART_LINES, MAX_LINE_QUANTITY,
@@ -83,15 +80,15 @@ pub use discount::{DiscountReason, Explanation, Id, InvalidId, Subject};
 pub use found_order::{FindOrderRequest, FoundOrder};
 pub use incoming::{IncomingDelivery, IncomingState};
 pub use internal::{
-    DeliveryAnswer, EraseRequest, GuestContacts, MAX_ORDERS_TO_TELL, MAX_STOCK_SKUS,
-    OrderWithBrowsers, OrdersToTell, OrdersToTellRequest, PersonalDataRequest, PurchaseAnswer,
-    PurchaseRequest, PushSubscription, SkuOnSale, SkusOnSale, StockRequest,
+    DeliveryAnswer, EraseRequest, GuestContacts, MAX_ORDERS_TO_TELL, MAX_STOCK_SKUS, OrderToNotify,
+    OrdersToTell, OrdersToTellRequest, PersonalDataRequest, PurchaseAnswer, PurchaseRequest,
+    PushSubscription, SkuOnSale, SkusOnSale, StockRequest,
 };
 pub use order_batch::{BatchOutcome, BatchOutcomes, BatchedOrder, OrderBatch, OrderBatchReport};
 pub use order_state::{
     AllocateCommand, CancelRequest, EffectState, HistoryEntry, OrderDetail, PayCommand,
-    PlainCommand, RefundCommand, RefundedGoods, RefundedUnits, ReturnCommand, ReturnLine,
-    ReturnRequestBody, ShipCommand, TIME_LIMIT, TrackCommand, TrackedOrder, UnitsFrom,
+    PlainCommand, RefundedGoods, RefundedUnits, ReturnLine, ReturnRequestBody, ShipCommand,
+    TIME_LIMIT, TrackCommand, TrackedOrder, UnitsFrom,
 };
 pub use order_status::OrderStatus;
 pub use payment::{PaymentPhase, PaymentSummary};
@@ -113,10 +110,10 @@ pub use quote::{
 };
 pub use quote_preview::{QuotePreview, QuoteTotals, QuotedShipping};
 pub use refund::{
-    RefundBreakdown, RefundItem, RefundPreview, RefundPreviews, RefundRow, RefundWithTerms,
-    RefusedOrder, ReturnWithTerms,
+    RefundBreakdown, RefundCommand, RefundItem, RefundPreview, RefundPreviews, RefundRow,
+    RefusedOrder, ReturnCommand,
 };
-pub use return_window::{DeliveryWithReturns, ReturnWindow};
+pub use return_window::ReturnWindow;
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
 pub use store_credit::{ExchangePreview, ReplacementItem, StoreCredit};
@@ -165,7 +162,7 @@ pub mod paths {
     pub const DELIVERS: &str = "/internal/v1/delivery/{country}";
     /// `GET` [`crate::PublicBusiness`].
     pub const PUBLIC_BUSINESS: &str = "/internal/v1/business";
-    /// `GET` [`crate::PriceRulesWithBusiness`]. `orders` and the catalog have this path.
+    /// `GET` [`crate::PriceRules`]. `orders` and the catalog have this path.
     pub const PRICE_RULES: &str = "/internal/v1/price-rules";
     /// `GET` [`crate::ContractTexts`] in a language such as `de`.
     pub const CONTRACT_TEXTS: &str = "/internal/v1/contract-texts/{language}";

@@ -68,34 +68,6 @@ pub struct RefundedUnits {
     pub quantity: u32,
 }
 
-/// `POST /admin/v1/orders/{id}/refund`, with an `Idempotency-Key`. Send `lines`, `amount`, or both.
-/// [`crate::RefundWithTerms`] has all fields.
-/// A later return of the same units refunds nothing more. Refunded units that have not shipped are
-/// cancelled.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct RefundCommand {
-    /// Refunds what the shopper paid for these units.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub lines: Vec<UnitsOf>,
-    /// `restock` and `discard` need `lines`.
-    #[serde(default)]
-    pub goods: RefundedGoods,
-    /// With `restock` and `discard`: as in a return.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub already_refunded: Vec<RefundedUnits>,
-    /// In the order's currency.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub amount: Option<Money>,
-    /// The seller whose part pays the refund. By default, an `amount` comes from the only part, or
-    /// else from the shop's own.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub seller: Option<SellerId>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<CommandReason>)]
-    pub reason: Option<String>,
-}
-
 /// The author and reason of a command. Every command has these fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
@@ -193,21 +165,6 @@ pub struct ReturnLine {
     /// The warehouse that received the units. By default, the one that shipped them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub location: Option<LocationId>,
-}
-
-/// `POST /admin/v1/orders/{id}/return`, with an `Idempotency-Key`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct ReturnCommand {
-    #[schema(min_items = 1)]
-    pub lines: Vec<ReturnLine>,
-    /// How many of the returned units were refunded before. By default, as many as possible, except
-    /// for units that the customer asked to return after that refund.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub already_refunded: Vec<RefundedUnits>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(value_type = Option<CommandReason>)]
-    pub reason: Option<String>,
 }
 
 /// `POST /v1/orders/{id}/cancel`, by the shopper.

@@ -1,12 +1,12 @@
-//! How the shop shows prices and dates to everybody, before it knows the shopper's country.
+//! How the shop shows prices, dates and its business to everybody, before it knows the shopper's country.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, SellerId};
+use storefront_types::{Country, Currency, Money, SellerId};
 
 use crate::{
-    ConsumerRules,
+    ConsumerRules, PublicBusiness,
     discount_rule::{Items, Off},
 };
 
@@ -27,6 +27,11 @@ pub struct PriceRules {
     pub time_zone: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub sales: Vec<Sale>,
+    pub business: PublicBusiness,
+    /// The country whose markets the shop got as a new shop. The catalog then presets its language
+    /// and currency.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub presets_of: Option<Country>,
 }
 
 /// A running discount that lowers the price of each unit, for every shopper and in every cart.

@@ -115,6 +115,7 @@ pub const NO_SHIPPING: &str = "electronic";
 
 /// `GET /v1/delivery`: what the shop says about delivery before a cart exists.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[schema(as = DeliveryWithReturns)]
 pub struct Delivery {
     #[schema(value_type = String, min_length = 2, max_length = 2)]
     pub country: Country,
@@ -123,10 +124,10 @@ pub struct Delivery {
     /// Where shoppers can pick up their orders.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub places: Vec<DeliveryMethod>,
-    /// Instances of an older version do not send it.
-    #[serde(default)]
-    #[schema(required = true)]
     pub consumer_rules: ConsumerRules,
+    /// The days after the delivery in which shoppers can request a return. Absent without a limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub return_days: Option<u16>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

@@ -172,9 +172,7 @@ pub struct RefundPreviews {
 /// cancelled.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = RefundCommand)]
-#[non_exhaustive]
-pub struct RefundWithTerms {
+pub struct RefundCommand {
     /// Without `amount`, refunds what the shopper paid for these units.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub lines: Vec<UnitsOf>,
@@ -210,9 +208,7 @@ pub struct RefundWithTerms {
 /// `POST /admin/v1/orders/{id}/return`, with an `Idempotency-Key`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[schema(as = ReturnCommand)]
-#[non_exhaustive]
-pub struct ReturnWithTerms {
+pub struct ReturnCommand {
     #[schema(min_items = 1)]
     pub lines: Vec<ReturnLine>,
     /// How many of the returned units were refunded before. By default, as many as possible, except

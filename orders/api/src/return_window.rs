@@ -4,8 +4,6 @@ use serde::{Deserialize, Serialize};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 
-use crate::Delivery;
-
 /// The limit for return requests of an order. Staff can record a return at any time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[non_exhaustive]
@@ -29,26 +27,6 @@ impl ReturnWindow {
             days,
             until,
             is_open,
-        }
-    }
-}
-
-/// `GET /v1/delivery`.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
-pub struct DeliveryWithReturns {
-    #[serde(flatten)]
-    pub delivery: Delivery,
-    /// The days after the delivery in which shoppers can request a return. Absent without a limit.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub return_days: Option<u16>,
-}
-
-impl DeliveryWithReturns {
-    pub const fn new(delivery: Delivery, return_days: Option<u16>) -> Self {
-        Self {
-            delivery,
-            return_days,
         }
     }
 }

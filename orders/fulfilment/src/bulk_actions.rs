@@ -5,7 +5,7 @@ use std::time::Duration;
 use axum::{extract::FromRequestParts, response::Response};
 use futures_util::future::join_all;
 use http::{HeaderMap, StatusCode, request::Parts as RequestParts};
-use orders_api::{CancelCommand, OrderBatch, RefundWithTerms, ShipCommand, messages};
+use orders_api::{CancelCommand, OrderBatch, RefundCommand, ShipCommand, messages};
 use orders_db::{DatabaseError, Wakeup};
 use orders_http::{Answer, database_failed, no_such_order, required_key};
 use orders_records::{
@@ -95,7 +95,7 @@ pub(crate) enum Action {
     /// Needs the permission `ship`.
     Ship(ShipCommand),
     /// Needs the permission `refunds`.
-    Refund(RefundWithTerms),
+    Refund(RefundCommand),
 }
 
 /// The permission to begin and to stop the action with this name.

@@ -2,7 +2,7 @@
 
 use http::{HeaderMap, header};
 use orders_api::{
-    CancelCommand, MAX_CART_LINES, RefundWithTerms, RefundedGoods, RefundedUnits, ReturnLine,
+    CancelCommand, MAX_CART_LINES, RefundCommand, RefundedGoods, RefundedUnits, ReturnLine,
     ShipCommand, UnitsFrom, UnitsOf, messages,
 };
 use orders_http::{calling_seller, idempotency_key, required_key};
@@ -144,7 +144,7 @@ pub(crate) fn cancel(said: &CancelCommand) -> Result<OrderCommand, ProblemRespon
     Ok(command.for_seller(said.seller.as_ref()))
 }
 
-pub(crate) fn refund(said: &RefundWithTerms) -> Result<OrderCommand, ProblemResponse> {
+pub(crate) fn refund(said: &RefundCommand) -> Result<OrderCommand, ProblemResponse> {
     let command = credited(refund_of_any_sub_order(said)?, said.as_store_credit)?;
     Ok(command.for_seller(said.seller.as_ref()))
 }
@@ -161,7 +161,7 @@ pub(crate) fn credited(
     Ok(command.credited(is_credit))
 }
 
-fn refund_of_any_sub_order(said: &RefundWithTerms) -> Result<OrderCommand, ProblemResponse> {
+fn refund_of_any_sub_order(said: &RefundCommand) -> Result<OrderCommand, ProblemResponse> {
     let lines = units(&said.lines)?;
     let terms = terms(said.refund_shipping, said.deduction)?;
     let is_kept = said.goods == RefundedGoods::Keep;

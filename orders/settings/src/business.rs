@@ -1,16 +1,16 @@
 //! The business behind the shop: the seller on invoices, and the shop's country and time zone.
 //!
-//! It has a table of its own, because older versions read all rows of `setting` and would not know
-//! its kind.
+//! Country, e-mail address and phone number are in the table `business_details`, because not every
+//! reader of `business` accepts them.
 
 use std::{
     sync::{Arc, PoisonError, RwLock},
     time::{Duration, Instant},
 };
 
-use orders_api::{Business, BusinessDetails, PublicBusiness, StoredBusiness, messages};
+use orders_api::{Business, PublicBusiness, StoredBusiness, messages};
 use orders_db::{Connections, DatabaseError, Wakeup, within};
-use serde_json::Value;
+use serde_json::{Map, Value, json};
 use sqlx::{Connection, Row, types::Json};
 use storefront_service::{
     audit::{self, VersionConflict},
@@ -34,6 +34,9 @@ const MAX_TAX_NUMBER: usize = 100;
 const MAX_CONTACT: usize = 500;
 const MAX_PHONE: usize = 40;
 
+/// The fields that `business_details` stores.
+const DETAILS: [&str; 3] = ["country", "email", "phone"];
+
 /// The market that sells where no other one does is the default one.
 const READ: &str = "
     select (select version from business) as version, (select value from business) as value,
@@ -45,7 +48,6 @@ const READ: &str = "
 #[derive(Clone, Debug)]
 pub struct Known {
     pub business: Business,
-    pub details: BusinessDetails,
     /// The country whose presets the shop got.
     pub(crate) presets_of: Option<Country>,
     /// 0 until staff save it for the first time.
@@ -85,7 +87,6 @@ impl BusinessStore {
         };
         let known = Known {
             business: default.clone(),
-            details: BusinessDetails::default(),
             presets_of: None,
             version: 0,
             zone: Zone::utc(),
@@ -132,13 +133,16 @@ impl BusinessStore {
     pub async fn read(&self) -> Result<Known, DatabaseError> {
         let read_at = Instant::now();
         let row = within(sqlx::query(READ).fetch_one(&self.sql)).await?;
-        let stored: Option<Json<Business>> = row.try_get("value")?;
-        let business = stored.map_or_else(|| (*self.default).clone(), |stored| stored.0);
-        let details: Option<Json<BusinessDetails>> = row.try_get("details")?;
-        let details = details.map(|details| details.0).unwrap_or_default();
+        let stored: Option<Value> = row.try_get("value")?;
+        let mut document = stored.unwrap_or_else(|| json!(*self.default));
+        if let Some(details) = row.try_get("details")? {
+            merge_patch(&mut document, details);
+        }
+        let business: Business =
+            serde_json::from_value(document).map_err(|error| sqlx::Error::Decode(error.into()))?;
         let presets_of: Option<String> = row.try_get("presets_of")?;
         let of_market: Option<String> = row.try_get("country")?;
-        let own = details.country.map(|country| country.to_string());
+        let own = business.country.map(|country| country.to_string());
         let country = own.or(of_market).unwrap_or_default();
         let chosen = business
             .time_zone
@@ -146,13 +150,12 @@ impl BusinessStore {
             .and_then(|name| name.parse().ok());
         let known = Known {
             zone: chosen
-                .or_else(|| details.profile().map(Profile::time_zone))
+                .or_else(|| business.country.map(Profile::of).map(Profile::time_zone))
                 .or_else(|| Zone::of_country(&country))
                 .unwrap_or_default(),
             country,
             version: row.try_get::<Option<i64>, _>("version")?.unwrap_or(0),
             business,
-            details,
             presets_of: presets_of.and_then(|code| code.parse().ok()),
             read_at,
         };
@@ -165,17 +168,11 @@ impl BusinessStore {
 
     /// Replaces the business if it still has the version of `before`.
     pub async fn save(&self, before: &Known, business: &Business) -> Result<Saved, DatabaseError> {
-        self.save_with(before, business, &before.details).await
-    }
-
-    pub(crate) async fn save_with(
-        &self,
-        before: &Known,
-        business: &Business,
-        details: &BusinessDetails,
-    ) -> Result<Saved, DatabaseError> {
-        let old = document(&before.business, &before.details);
-        let new = document(business, details);
+        let old = json!(before.business);
+        let new = json!(business);
+        let mut value = new.clone();
+        let take = |name: &str| value.as_object_mut()?.remove_entry(name);
+        let details: Map<String, Value> = DETAILS.into_iter().filter_map(take).collect();
         let saved = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
@@ -186,7 +183,7 @@ impl BusinessStore {
                  where business.version = $1 returning version",
             )
             .bind(before.version)
-            .bind(Json(business))
+            .bind(&value)
             .fetch_optional(&mut *transaction)
             .await?;
             if let Some(version) = version {
@@ -194,11 +191,11 @@ impl BusinessStore {
                     "insert into business_details (value) values ($1)
                      on conflict (is_only) do update set value = excluded.value",
                 )
-                .bind(Json(details))
+                .bind(Json(&details))
                 .execute(&mut *transaction)
                 .await?;
-                if let Some(country) = details.country
-                    && details.country != before.details.country
+                if let Some(country) = business.country
+                    && business.country != before.business.country
                 {
                     presets::apply(&mut transaction, country).await?;
                 }
@@ -218,7 +215,7 @@ impl BusinessStore {
 
     /// Names the country of a business that has none. A new shop also gets its presets.
     pub async fn add_country(&self, country: Country) -> Result<(), DatabaseError> {
-        if self.read().await?.details.country.is_some() {
+        if self.read().await?.business.country.is_some() {
             return Ok(());
         }
         let add = sqlx::query(
@@ -265,11 +262,19 @@ impl BusinessStore {
 impl Known {
     /// `None` for a shop that has not named its country.
     pub fn profile(&self) -> Option<&'static Profile> {
-        self.details.profile()
+        self.business.country.map(Profile::of)
     }
 
     pub(crate) fn public(&self) -> PublicBusiness {
-        PublicBusiness::new(self.business.clone(), self.details.clone())
+        let business = self.business.clone();
+        PublicBusiness {
+            name: business.name,
+            address: business.address,
+            tax_number: business.tax_number,
+            country: business.country,
+            email: business.email,
+            phone: business.phone,
+        }
     }
 
     pub fn shown(&self, shop_url: &str) -> StoredBusiness {
@@ -280,6 +285,9 @@ impl Known {
             tax_number: business.tax_number,
             contact: business.contact,
             time_zone: business.time_zone,
+            country: business.country,
+            email: business.email,
+            phone: business.phone,
             zone: self.zone.to_string(),
             shop_url: Some(shop_url.trim_end_matches('/').to_owned()),
             version: self.version,
@@ -287,45 +295,17 @@ impl Known {
     }
 }
 
-/// The business as one object, as staff read and change it.
-pub(crate) fn document(business: &Business, details: &BusinessDetails) -> Value {
-    let mut document = serde_json::to_value(business).unwrap_or_default();
-    merge_patch(
-        &mut document,
-        serde_json::to_value(details).unwrap_or_default(),
-    );
-    document
-}
-
-/// Like [`checked`].
-pub(crate) fn checked_details(mut details: BusinessDetails) -> (BusinessDetails, Vec<FieldError>) {
-    let mut mistakes = Vec::new();
-    details.email = clean::line(&details.email);
-    details.phone = clean::line(&details.phone);
-    if !details.email.is_empty() {
-        match Email::parse(&details.email) {
-            Ok(email) => email.as_str().clone_into(&mut details.email),
-            Err(reason) => mistakes.push(FieldError::new("email", reason)),
-        }
-    }
-    if clean::length(&details.phone) > MAX_PHONE {
-        mistakes.push(FieldError::new("phone", messages::too_long(MAX_PHONE)));
-    } else if !details.phone.is_empty()
-        && let Err(reason) = PhoneNumber::parse(&details.phone, details.country)
-    {
-        mistakes.push(FieldError::new("phone", reason));
-    }
-    (details, mistakes)
-}
-
 /// Removes what nobody sees, and names each wrong field.
 pub(crate) fn checked(business: Business) -> (Business, Vec<FieldError>) {
-    let business = Business {
+    let mut business = Business {
         name: clean::line(&business.name),
         address: clean::paragraphs(&business.address),
         tax_number: clean::line(&business.tax_number),
         contact: clean::paragraphs(&business.contact),
         time_zone: business.time_zone.filter(|zone| !zone.is_empty()),
+        country: business.country,
+        email: clean::line(&business.email),
+        phone: clean::line(&business.phone),
     };
     let lengths = [
         ("name", &business.name, MAX_NAME),
@@ -342,6 +322,19 @@ pub(crate) fn checked(business: Business) -> (Business, Vec<FieldError>) {
     let zone = business.time_zone.as_deref().map(str::parse::<Zone>);
     if let Some(Err(unknown)) = zone {
         mistakes.push(FieldError::new("time_zone", unknown.message()));
+    }
+    if !business.email.is_empty() {
+        match Email::parse(&business.email) {
+            Ok(email) => email.as_str().clone_into(&mut business.email),
+            Err(reason) => mistakes.push(FieldError::new("email", reason)),
+        }
+    }
+    if clean::length(&business.phone) > MAX_PHONE {
+        mistakes.push(FieldError::new("phone", messages::too_long(MAX_PHONE)));
+    } else if !business.phone.is_empty()
+        && let Err(reason) = PhoneNumber::parse(&business.phone, business.country)
+    {
+        mistakes.push(FieldError::new("phone", reason));
     }
     (business, mistakes)
 }

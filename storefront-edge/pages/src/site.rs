@@ -10,10 +10,10 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_api::{BrandImages, BrandingWithTheme, ShopProfile, Texts, ThemeSettings, paths};
+use catalog_api::{BrandImages, Branding, ShopProfile, Texts, ThemeSettings, paths};
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header, uri::PathAndQuery};
 use minijinja::{Error, Value, context, value::Serde};
-use orders_api::{PriceRules, PriceRulesWithBusiness, PublicBusiness};
+use orders_api::PriceRules;
 use serde::Serialize;
 use storefront_service::{background_context, jobs::Job};
 use texts::zone::Zone;
@@ -37,8 +37,7 @@ pub(crate) struct Brand {
     pub(crate) profile: ShopProfile,
     pub(crate) images: BrandImages,
     settings: ThemeSettings,
-    price_rules: PriceRules,
-    pub(crate) business: PublicBusiness,
+    pub(crate) price_rules: PriceRules,
     script_origins: Vec<String>,
     pub(crate) policy: Policy,
     pub(crate) style: String,
@@ -90,8 +89,8 @@ impl Site {
         let brand = Brand::new(
             &theme,
             profile,
-            BrandingWithTheme::default(),
-            PriceRulesWithBusiness::default(),
+            Branding::default(),
+            PriceRules::default(),
             Vec::new(),
             Bytes::new(),
         );
@@ -141,34 +140,33 @@ impl Site {
     fn put(
         &self,
         source: Bytes,
-        look: BrandingWithTheme,
-        mut of_orders: PriceRulesWithBusiness,
+        look: Branding,
+        mut price_rules: PriceRules,
         script_origins: Vec<String>,
     ) {
         // The catalog applies them.
-        of_orders.rules.sales.clear();
+        price_rules.sales.clear();
         let brand = self.brand();
         if brand.source == source
-            && brand.images == look.branding.images
+            && brand.images == look.images
             && brand.settings == look.theme
-            && brand.price_rules == of_orders.rules
-            && brand.business == of_orders.business
+            && brand.price_rules == price_rules
             && brand.script_origins == script_origins
         {
             return;
         }
         match serde_json::from_slice::<ShopProfile>(&source) {
             Ok(profile) => {
-                let zone = of_orders.rules.time_zone.as_deref();
+                let zone = price_rules.time_zone.as_deref();
                 let zone = zone.and_then(|name| name.parse::<Zone>().ok());
                 self.theme.set_zone(&zone.unwrap_or_default());
-                self.theme.set_country(of_orders.business.profile());
+                self.theme.set_country(price_rules.business.profile());
                 let profile = profile.or_named(self.first_name.as_deref());
                 let brand = Arc::new(Brand::new(
                     &self.theme,
                     profile,
                     look,
-                    of_orders,
+                    price_rules,
                     script_origins,
                     source,
                 ));
@@ -316,7 +314,7 @@ impl Site {
             has_contact_page => brand.has_contact_page(),
             menu => Serde(menu), pages => Serde(pages), url => &self.url,
             prices => Serde(&brand.price_rules), has_withdrawal => brand.price_rules.has_withdrawal(),
-            business => Serde(&brand.business), country => Serde(brand.business.profile()),
+            business => Serde(&brand.price_rules.business), country => Serde(brand.price_rules.business.profile()),
             has_newsletter => profile.newsletter_in_footer, banner => &brand.images.banner,
         };
         let content = context! {
@@ -332,7 +330,7 @@ impl Brand {
     /// Whether the shop makes its contact page. An address alone was entered for invoices, in a
     /// version that did not publish it.
     pub(crate) fn has_contact_page(&self) -> bool {
-        let business = &self.business;
+        let business = &self.price_rules.business;
         let is_public = !business.email.is_empty()
             || !business.phone.is_empty()
             || business.country.is_some() && !business.address.is_empty();
@@ -341,7 +339,11 @@ impl Brand {
 
     /// A shop outside the EU links the notice of withdrawal only if one of its markets has that right.
     pub(crate) fn lists_page(&self, name: &str) -> bool {
-        let may_be_in_eu = self.business.profile().is_none_or(|home| home.is_in_eu);
+        let may_be_in_eu = self
+            .price_rules
+            .business
+            .profile()
+            .is_none_or(|home| home.is_in_eu);
         name != "withdrawal" || may_be_in_eu || self.price_rules.has_withdrawal()
     }
 
@@ -366,8 +368,8 @@ impl Brand {
     fn new(
         theme: &Theme,
         profile: ShopProfile,
-        look: BrandingWithTheme,
-        of_orders: PriceRulesWithBusiness,
+        look: Branding,
+        price_rules: PriceRules,
         script_origins: Vec<String>,
         source: Bytes,
     ) -> Self {
@@ -379,10 +381,9 @@ impl Brand {
         Self {
             source,
             profile,
-            images: look.branding.images,
+            images: look.images,
             settings: look.theme,
-            price_rules: of_orders.rules,
-            business: of_orders.business,
+            price_rules,
             policy: Policy::new(&script_origins),
             script_origins,
             style,
@@ -423,7 +424,7 @@ pub async fn follow(shop: Shop, job: Job) {
                 let front_end = front_end.and_then(|json| serde_json::from_slice(&json).ok());
                 let script_origins = shop.front_ends.update(front_end).script_origins;
                 let brand = brand.and_then(|brand| serde_json::from_slice(&brand).ok());
-                let look: BrandingWithTheme = brand.unwrap_or_default();
+                let look: Branding = brand.unwrap_or_default();
                 let rules = rules.and_then(|rules| serde_json::from_slice(&rules).ok());
                 site.put(profile, look, rules.unwrap_or_default(), script_origins);
                 job.succeeded();

@@ -50,7 +50,8 @@ async fn the_page_has_the_merchants_texts_and_the_shipping_of_its_weight() {
             }
             _ => return plain(400, ""),
         };
-        Json(json!({"country": "DE", "methods": [method]})).into_response()
+        Json(json!({"country": "DE", "consumer_rules": "none", "methods": [method]}))
+            .into_response()
     })
     .await;
     let edge = Edge::start(&catalog, &[&orders], &[], &[]).await;

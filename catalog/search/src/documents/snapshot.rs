@@ -142,6 +142,7 @@ pub struct CommitState {
     pub(crate) collections: Arc<BTreeMap<String, CollectionFields>>,
     #[serde(default)]
     pub price_rules: Arc<PriceRules>,
+    /// Not every writer of an index puts it into `price_rules`.
     #[serde(default)]
     pub(crate) business: PublicBusiness,
     #[serde(default)]

@@ -14,7 +14,7 @@ use catalog_products::{
     redirects, rules,
     store::{BOOSTS, BRAND_IMAGES, FRONT_END, LAYOUT, PRICE_RULES, SHOP, THEME},
 };
-use orders_api::PriceRulesWithBusiness;
+use orders_api::PriceRules;
 use sqlx::{Row, postgres::PgRow, types::Json};
 use storefront_service::database::Pool;
 use storefront_types::ProductId;
@@ -71,7 +71,7 @@ pub(super) struct Settings {
     pub(super) shop: ShopProfile,
     pub(super) brand_images: BrandImages,
     pub(super) front_end: FrontEndSettings,
-    pub(super) price_rules: PriceRulesWithBusiness,
+    pub(super) price_rules: PriceRules,
     pub(super) theme: ThemeSettings,
     pub(super) layout: StoredLayout,
     /// By id.
@@ -104,7 +104,7 @@ pub(super) async fn settings(pool: &Pool) -> Result<Settings, sqlx::Error> {
             let fields = row.try_get::<Json<CollectionFields>, _>("content")?.0;
             settings.collections.insert(id.to_owned(), fields);
         } else if let Some(language) = name.strip_prefix("synonyms:") {
-            let Json(Synonyms { rules }) = row.try_get("content")?;
+            let Json(Synonyms { rules, .. }) = row.try_get("content")?;
             settings.synonyms.insert(language.to_owned(), rules);
         }
     }

@@ -9,7 +9,7 @@ use catalog_api::{
     BrandImages, FrontEndSettings, Redirect, ShopProfile, StoredLayout, ThemeSettings,
 };
 use catalog_products::{collections::CollectionFields, hash::key, seller::Sellers};
-use orders_api::PriceRulesWithBusiness;
+use orders_api::PriceRules;
 use storefront_types::ProductId;
 use tantivy::{IndexWriter, TantivyDocument, Term, merge_policy::LogMergePolicy};
 use uuid::Uuid;
@@ -138,14 +138,12 @@ impl Writer {
         shop: ShopProfile,
         brand_images: BrandImages,
         front_end: FrontEndSettings,
-        of_orders: PriceRulesWithBusiness,
+        price_rules: PriceRules,
     ) -> bool {
-        let price_rules = of_orders.rules;
         let changed = *self.state.synonyms != synonyms
             || *self.state.shop != shop
             || self.state.brand_images != brand_images
             || self.state.front_end != front_end
-            || self.state.business != of_orders.business
             || *self.state.price_rules != price_rules;
         let sales = &self.state.price_rules.sales;
         if *sales != price_rules.sales && self.state.newest > 0 {
@@ -157,7 +155,7 @@ impl Writer {
             self.state.shop = shop.into();
             self.state.brand_images = brand_images;
             self.state.front_end = front_end;
-            self.state.business = of_orders.business;
+            self.state.business = price_rules.business.clone();
             self.state.price_rules = price_rules.into();
         }
         changed

@@ -6,7 +6,7 @@ use axum::extract::{Path, State};
 use catalog_api::Supply;
 use http::StatusCode;
 use orders_api::{
-    MAX_ORDERS_TO_TELL, NO_SHIPPING, OrderWithBrowsers, OrdersToTell, OrdersToTellRequest,
+    MAX_ORDERS_TO_TELL, NO_SHIPPING, OrderToNotify, OrdersToTell, OrdersToTellRequest,
 };
 use orders_db::{after_sale, scaled, within};
 use orders_finance::Titles;
@@ -102,7 +102,7 @@ impl App {
         &self,
         order: AnnotatedOrder,
         titles: &Titles,
-    ) -> Result<OrderWithBrowsers, ProblemResponse> {
+    ) -> Result<OrderToNotify, ProblemResponse> {
         let mut detail = self.detail_of(&order).await;
         let aggregate = &order.aggregate;
         let is_digital = |parcel: &orders_api::Parcel| parcel.carrier == NO_SHIPPING;
@@ -125,7 +125,7 @@ impl App {
         let lines = aggregate.priced.quote.lines.iter();
         let content =
             lines.filter(|line| matches!(line.supply, Supply::Download | Supply::LicenceKey));
-        Ok(OrderWithBrowsers {
+        Ok(OrderToNotify {
             digital_content: content.map(|line| line.sku.clone()).collect(),
             consumer_rules: self.checkouts.rules_of(&detail.order).await,
             language: Some(language),

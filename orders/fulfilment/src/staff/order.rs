@@ -6,7 +6,7 @@ use axum::extract::{FromRequestParts, Path, State};
 use http::{HeaderMap, request::Parts};
 use orders_api::{
     AllocateCommand, CancelCommand, Order, OrderBatch, OrderDetail, PayCommand, PlainCommand,
-    RefundWithTerms, ReturnLine, ReturnState, ReturnWithTerms, ShipCommand, TrackCommand, messages,
+    RefundCommand, ReturnCommand, ReturnLine, ReturnState, ShipCommand, TrackCommand, messages,
     paths::admin,
 };
 use orders_http::{Answer, calling_seller, database_failed, failed, no_such_order};
@@ -266,7 +266,7 @@ fn expects(order: &Order, lines: &[ReturnLine]) -> bool {
 
 /// Records that shipped units came back, refunds them, and returns them to stock if the shop can
 /// sell them again.
-#[utoipa::path(post, path = admin::RETURN, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = ReturnWithTerms,
+#[utoipa::path(post, path = admin::RETURN, extensions(("x-permission" = json!("ship")), ("x-seller" = json!(true))), request_body = ReturnCommand,
     params(("id" = OrderId, Path), IfMatch, ("Idempotency-Key" = inline(IdempotencyKey), Header)),
     responses((status = 200, body = OrderDetail), (status = 409, body = Problem), (status = 422, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn take_back(
@@ -274,7 +274,7 @@ pub(crate) async fn take_back(
     Path(id): Path<String>,
     headers: HeaderMap,
     staff: Staff,
-    StrictJson(body): StrictJson<ReturnWithTerms>,
+    StrictJson(body): StrictJson<ReturnCommand>,
 ) -> Answer {
     let terms = commands::terms(body.refund_shipping, body.deduction)?;
     if terms != RefundTerms::default() {
@@ -295,7 +295,7 @@ pub(crate) async fn take_back(
 }
 
 /// Refunds a part of the order. `goods` says whether the goods came back.
-#[utoipa::path(post, path = admin::REFUND, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = RefundWithTerms,
+#[utoipa::path(post, path = admin::REFUND, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = RefundCommand,
     params(("id" = OrderId, Path), IfMatch, ("Idempotency-Key" = inline(IdempotencyKey), Header), Delay),
     responses((status = 200, body = OrderDetail), (status = 202, body = OrderBatch), (status = 400, body = Problem), (status = 409, body = Problem), (status = 422, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn refund(
@@ -303,7 +303,7 @@ pub(crate) async fn refund(
     Path(id): Path<String>,
     headers: HeaderMap,
     Delay { delay_s }: Delay,
-    StrictJson(body): StrictJson<RefundWithTerms>,
+    StrictJson(body): StrictJson<RefundCommand>,
 ) -> Answer {
     if let Some(delay_s) = own_delay(delay_s) {
         return app

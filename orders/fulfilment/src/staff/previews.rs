@@ -8,7 +8,7 @@ use std::sync::Arc;
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use orders_api::{
-    CancelCommand, RefundPreview, RefundPreviews, RefundWithTerms, RefusedOrder, ReturnWithTerms,
+    CancelCommand, RefundCommand, RefundPreview, RefundPreviews, RefusedOrder, ReturnCommand,
     messages, paths::admin,
 };
 use orders_http::{Answer, calling_seller, database_failed, no_such_order};
@@ -116,7 +116,7 @@ pub(crate) async fn preview_cancel(
 }
 
 /// Shows what the same return would refund. Also needs the permission `sales`.
-#[utoipa::path(post, path = admin::PREVIEW_RETURN, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = ReturnWithTerms,
+#[utoipa::path(post, path = admin::PREVIEW_RETURN, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = ReturnCommand,
     params(("id" = OrderId, Path), IfMatch),
     responses((status = 200, body = RefundPreview), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn preview_return(
@@ -124,7 +124,7 @@ pub(crate) async fn preview_return(
     Path(id): Path<String>,
     headers: HeaderMap,
     staff: Staff,
-    StrictJson(body): StrictJson<ReturnWithTerms>,
+    StrictJson(body): StrictJson<ReturnCommand>,
 ) -> Answer {
     let terms = commands::terms(body.refund_shipping, body.deduction)?;
     let command = commands::take_back(body.lines, &body.already_refunded)?.on_terms(terms);
@@ -134,7 +134,7 @@ pub(crate) async fn preview_return(
 }
 
 /// Shows what the same refund would give back. Also needs the permission `sales`.
-#[utoipa::path(post, path = admin::PREVIEW_REFUND, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = RefundWithTerms,
+#[utoipa::path(post, path = admin::PREVIEW_REFUND, extensions(("x-permission" = json!("refunds")), ("x-seller" = json!(true))), request_body = RefundCommand,
     params(("id" = OrderId, Path), IfMatch),
     responses((status = 200, body = RefundPreview), (status = 400, body = Problem), (status = 404, body = Problem), (status = 409, body = Problem), (status = 412, body = Problem)))]
 pub(crate) async fn preview_refund(
@@ -142,7 +142,7 @@ pub(crate) async fn preview_refund(
     Path(id): Path<String>,
     headers: HeaderMap,
     staff: Staff,
-    StrictJson(body): StrictJson<RefundWithTerms>,
+    StrictJson(body): StrictJson<RefundCommand>,
 ) -> Answer {
     let command = commands::refund(&body)?;
     app.show_preview((staff, id, headers), body.reason.as_deref(), command)

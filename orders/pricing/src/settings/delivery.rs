@@ -111,6 +111,7 @@ impl Settings {
             methods,
             places,
             consumer_rules,
+            return_days: self.return_days(currency, country, None),
         })
     }
 }

@@ -62,8 +62,7 @@ impl Settings {
             others: others
                 .min_by(|a, b| a.rank().cmp(&b.rank()))
                 .map(|market| rule(market, None)),
-            time_zone: None,
-            sales: Vec::new(),
+            ..PriceRules::default()
         }
     }
 }

@@ -1,63 +1,25 @@
 //! Staff read and change the business behind the shop: `/admin/v1/business`.
 
-use std::{borrow::Cow, sync::Arc};
+use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::{HeaderMap, StatusCode};
-use orders_api::{Business, BusinessDetails, BusinessWithDetails, StoredBusiness, paths::admin};
+use orders_api::{Business, StoredBusiness, paths::admin};
 use orders_http::{Answer, database_failed};
-use serde_json::{Map, Value};
+use serde_json::{Value, json};
 use storefront_service::{
     StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch, parse_object,
     private, with_etag,
 };
 use storefront_types::Problem;
-use utoipa::{
-    PartialSchema, ToSchema,
-    openapi::{RefOr, Schema},
-};
 
 use crate::{
     app::App,
-    business::{Known, Saved, checked, checked_details, document},
+    business::{Known, Saved, checked},
 };
 
-const DETAILS: [&str; 3] = ["country", "email", "phone"];
-
-/// Documents the details as fields of a released schema, whose name generated clients keep.
-macro_rules! with_details {
-    ($name:ident, $released:ty) => {
-        struct $name;
-
-        impl PartialSchema for $name {
-            fn schema() -> RefOr<Schema> {
-                let mut schema = <$released>::schema();
-                if let RefOr::T(Schema::Object(object)) = &mut schema
-                    && let RefOr::T(Schema::Object(details)) = BusinessDetails::schema()
-                {
-                    object.properties.extend(details.properties);
-                }
-                schema
-            }
-        }
-
-        impl ToSchema for $name {
-            fn name() -> Cow<'static, str> {
-                <$released>::name()
-            }
-
-            fn schemas(schemas: &mut Vec<(String, RefOr<Schema>)>) {
-                BusinessDetails::schemas(schemas);
-            }
-        }
-    };
-}
-
-with_details!(BusinessChange, Business);
-with_details!(ShownBusiness, StoredBusiness);
-
 fn body(app: &App, known: &Known) -> Response {
-    let shown = BusinessWithDetails::new(known.shown(&app.shop_url), known.details.clone());
+    let shown = known.shown(&app.shop_url);
     with_etag(private(StatusCode::OK, &shown), known.version)
 }
 
@@ -68,7 +30,7 @@ pub(super) async fn public(State(app): State<Arc<App>>) -> Answer {
 }
 
 /// Returns the name, the address, the country and the time zone of the business.
-#[utoipa::path(get, path = admin::BUSINESS, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = ShownBusiness)))]
+#[utoipa::path(get, path = admin::BUSINESS, extensions(("x-permission" = json!("any")), ("x-seller" = json!(true))), responses((status = 200, body = StoredBusiness)))]
 pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
     let known = app.business.read().await.map_err(database_failed)?;
     Ok(body(&app, &known))
@@ -77,8 +39,8 @@ pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
 /// Changes the business with a JSON merge patch (RFC 7396). New invoices show it.
 #[utoipa::path(patch, path = admin::BUSINESS, extensions(("x-permission" = json!("settings"))),
     params(("If-Match" = String, Header, description = "The `ETag`")),
-    request_body(content = BusinessChange, content_type = "application/merge-patch+json"),
-    responses((status = 200, body = ShownBusiness), (status = 400, body = Problem), (status = 412, body = VersionConflict), (status = 428, body = Problem)))]
+    request_body(content = Business, content_type = "application/merge-patch+json"),
+    responses((status = 200, body = StoredBusiness), (status = 400, body = Problem), (status = 412, body = VersionConflict), (status = 428, body = Problem)))]
 pub(super) async fn change(
     State(app): State<Arc<App>>,
     headers: HeaderMap,
@@ -90,18 +52,10 @@ pub(super) async fn change(
         if !patch.is_object() {
             return Err(invalid("body", "send an object with the fields to change").into());
         }
-        let mut document = document(&known.business, &known.details);
+        let mut document = json!(known.business);
         merge_patch(&mut document, patch);
-        let details: Map<String, Value> = DETAILS
-            .into_iter()
-            .filter_map(|name| document.as_object_mut()?.remove_entry(name))
-            .collect();
         let (parsed, mut wrong) = parse_object::<Business>(document);
         let (mut business, more) = checked(parsed.unwrap_or_default());
-        wrong.extend(more);
-        let (parsed, more) = parse_object::<BusinessDetails>(details.into());
-        wrong.extend(more);
-        let (details, more) = checked_details(parsed.unwrap_or_default());
         wrong.extend(more);
         if !wrong.is_empty() {
             let problem = Problem::invalid_fields(wrong);
@@ -113,12 +67,12 @@ pub(super) async fn change(
                 .profile()
                 .is_some_and(|former| former.zones.contains(&zone))
         };
-        if details.country != known.details.country
+        if business.country != known.business.country
             && business.time_zone == known.business.time_zone
         {
             business.time_zone.take_if(|zone| is_of_former(zone));
         }
-        app.business.save_with(&known, &business, &details).await
+        app.business.save(&known, &business).await
     } else {
         app.business.conflict(seen, known.version).await
     };

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::StatusCode;
-use orders_api::{DeliveryWithReturns, messages};
+use orders_api::{Delivery, messages};
 use orders_http::unavailable;
 use serde::Deserialize;
 use storefront_service::{ProblemResponse, StrictQuery, private};
@@ -36,7 +36,7 @@ pub(super) struct DeliveryQuery {
 
 /// Returns the shipping methods for a country, with their prices for one item.
 #[utoipa::path(get, tag = "delivery_route", path = orders_api::paths::DELIVERY, params(DeliveryQuery),
-    responses((status = 200, body = DeliveryWithReturns), (status = 400, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
+    responses((status = 200, body = Delivery), (status = 400, body = Problem), (status = 404, body = Problem), (status = 503, body = Problem)))]
 pub(super) async fn show(
     State(app): State<Arc<App>>,
     StrictQuery(query): StrictQuery<DeliveryQuery>,
@@ -55,7 +55,5 @@ pub(super) async fn show(
     );
     let delivery = delivery
         .ok_or_else(|| Problem::new(ProblemType::NotFound).detail(messages::market_not_found()))?;
-    let return_days = settings.return_days(query.currency, delivery.country, None);
-    let delivery = DeliveryWithReturns::new(delivery, return_days);
     Ok(private(StatusCode::OK, &delivery))
 }

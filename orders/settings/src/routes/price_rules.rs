@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::extract::{Path, State};
 use http::StatusCode;
-use orders_api::{DeliveryAnswer, PriceRules, PriceRulesWithBusiness};
+use orders_api::{DeliveryAnswer, PriceRules};
 use orders_http::{Answer, database_failed, unavailable};
 use storefront_service::private;
 use storefront_types::Country;
@@ -19,10 +19,10 @@ pub(crate) async fn price_rules(State(app): State<Arc<App>>) -> Answer {
     let rules = PriceRules {
         time_zone: Some(known.zone.to_string()),
         sales: settings.sales(time::OffsetDateTime::now_utc()),
+        business: known.public(),
+        presets_of: known.presets_of,
         ..settings.price_rules()
     };
-    let mut rules = PriceRulesWithBusiness::new(rules, known.public());
-    rules.presets_of = known.presets_of;
     Ok(private(StatusCode::OK, &rules))
 }
 

@@ -32,7 +32,11 @@ pub(super) async fn show(
     let usual = || {
         let brand = site.brand();
         let chosen = brand.profile.currencies.get(language.as_str()).copied();
-        let of_country = brand.business.profile().map(|home| home.currency);
+        let of_country = brand
+            .price_rules
+            .business
+            .profile()
+            .map(|home| home.currency);
         chosen.or(of_country).unwrap_or(Currency::EUR)
     };
     let currency: Currency = asked.currency.parse().unwrap_or_else(|_| usual());

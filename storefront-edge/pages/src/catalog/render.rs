@@ -7,7 +7,7 @@ use catalog_api::{
     ShopProfile, ValueFacet, VariantStock,
 };
 use minijinja::{Value as Values, context, value::Serde};
-use orders_api::DeliveryWithReturns;
+use orders_api::Delivery;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 use storefront_edge_gateway::stock::LiveStock;
@@ -43,7 +43,7 @@ pub(super) struct Content {
 pub(crate) struct Extras {
     pub(super) related: Related,
     pub(super) reviews: Option<ReviewPage>,
-    pub(super) delivery: Option<DeliveryWithReturns>,
+    pub(super) delivery: Option<Delivery>,
     /// Some variants ship for less than `delivery` says.
     pub(super) delivery_varies: bool,
     /// The product of a page with reviews.

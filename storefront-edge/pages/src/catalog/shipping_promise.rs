@@ -4,7 +4,7 @@
 use bytes::Bytes;
 use catalog_api::{PageDetails, Product};
 use http::{HeaderMap, Method};
-use orders_api::{DeliveryWithReturns, paths};
+use orders_api::{Delivery, paths};
 use storefront_edge_traffic::upstream::Answer;
 use storefront_types::{CallContext, Problem, ProblemType};
 
@@ -36,11 +36,7 @@ fn requests(product: &Product, details: &PageDetails) -> Option<[String; 2]> {
 }
 
 /// `None` if `orders` refuses the request, as released versions do.
-async fn ask(
-    shop: &Shop,
-    context: &CallContext,
-    path: &str,
-) -> Result<Option<DeliveryWithReturns>, Problem> {
+async fn ask(shop: &Shop, context: &CallContext, path: &str) -> Result<Option<Delivery>, Problem> {
     let headers = HeaderMap::new();
     let answer = shop.ask_orders(context, (Method::GET, path), &headers, Bytes::new());
     let answer = answer.await?;
@@ -72,8 +68,8 @@ pub(super) fn fetch(
             }
         };
         let (dearest, cheapest) = tokio::try_join!(ask(&shop, &context, &dearest), cheapest)?;
-        let price = |found: &DeliveryWithReturns| {
-            let first = found.delivery.methods.first();
+        let price = |found: &Delivery| {
+            let first = found.methods.first();
             first.map(|first| first.offer.price)
         };
         Ok::<_, Problem>(dearest.map(|dearest| {

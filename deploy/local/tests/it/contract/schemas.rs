@@ -35,8 +35,8 @@ const FREE_FORM: [&str; 6] = [
     "PersonalDataOfContact/",
 ];
 
-/// The released types of these names are in no document. Their successors have taken the names.
-const SUCCEEDED: [&str; 3] = ["CheckoutRequest", "RefundCommand", "ReturnCommand"];
+/// The type of this name is in no document. The body of its route has taken the name.
+const SUCCEEDED: [&str; 1] = ["CheckoutRequest"];
 
 fn documents() -> impl Iterator<Item = (&'static str, Value)> {
     DOCUMENTS.into_iter().map(|file| {
