@@ -41,7 +41,7 @@ pub struct CheckoutRequest {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OrderLine {
     pub sku: Sku,
-    /// The title at the time of the order. Instances of an older version do not send it.
+    /// The title at the time of the order.
     #[serde(default)]
     #[schema(required = true)]
     pub title: String,
@@ -60,6 +60,19 @@ pub struct OrderLine {
     /// The right of withdrawal does not cover this product.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_withdrawal: bool,
+    /// All units after discounts. It includes `tax` if the order has `tax_included`. Only in the
+    /// admin API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Money)]
+    pub amount: Option<Money>,
+    /// Only in the admin API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Money)]
+    pub tax: Option<Money>,
+    /// The tax rate in parts per million. Only in the admin API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = u32)]
+    pub tax_ppm: Option<u32>,
 }
 
 impl OrderStatus {
@@ -73,8 +86,7 @@ impl OrderStatus {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct Order {
     pub id: OrderId,
-    /// A short name that people can read out, such as `7K2M9-4XQ0D`. Instances of an older version
-    /// do not send it.
+    /// A short name that people can read out, such as `7K2M9-4XQ0D`.
     #[serde(default)]
     #[schema(required = true)]
     pub number: String,
@@ -82,6 +94,15 @@ pub struct Order {
     pub lines: Vec<OrderLine>,
     #[serde(flatten)]
     pub cost: Cost,
+    /// `shipping` after its discount. It includes `shipping_tax` if the order has `tax_included`. Only
+    /// in the admin API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Money)]
+    pub shipping_amount: Option<Money>,
+    /// Only in the admin API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Money)]
+    pub shipping_tax: Option<Money>,
     pub delivery_address: Address,
     /// Absent if the shopper gave no billing address, company or VAT number.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -121,6 +142,19 @@ pub struct Order {
     /// checkout, and for staff.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub link: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct LinkedOrder {
+    pub id: OrderId,
+    pub number: String,
+}
+
+impl From<OrderId> for LinkedOrder {
+    fn from(id: OrderId) -> Self {
+        let number = order_number(id);
+        Self { id, number }
+    }
 }
 
 /// A page of the shopper's orders, newest first.

@@ -64,8 +64,8 @@ pub use cart::{
     MAX_CART_LINES, MAX_LINE_QUANTITY,
 };
 pub use checkout::{
-    CheckoutRequest, CheckoutState, CheckoutStatus, NUMBER_DIGITS, NextAction, Order, OrderHistory,
-    OrderLine, order_number,
+    CheckoutRequest, CheckoutState, CheckoutStatus, LinkedOrder, NUMBER_DIGITS, NextAction, Order,
+    OrderHistory, OrderLine, order_number,
 };
 pub use checkout_options::{CheckoutOptions, CheckoutOptionsRequest, NO_PAYMENT_METHOD};
 pub use consumer_rules::ConsumerRules;
@@ -116,7 +116,7 @@ pub use refund::{
 pub use return_window::ReturnWindow;
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
-pub use store_credit::{ExchangePreview, ReplacementItem, StoreCredit};
+pub use store_credit::{Exchange, ExchangePreview, ExchangeState, ReplacementItem, StoreCredit};
 pub use sub_order::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,

@@ -1,11 +1,15 @@
 //! The state and history of an order, and the commands that change it.
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{LocationId, Money, Quantity, SellerId, ShopperId, Sku};
+use storefront_types::{LocationId, Money, OwnFields, Quantity, ShopperId, Sku};
 use time::OffsetDateTime;
 use utoipa::ToSchema;
+use uuid::Uuid;
 
-use crate::{Contact, Order, OrderBalance, OrderNote, OrderStatus, Parcel, UnitsOf};
+use crate::{
+    Contact, Exchange, LinkedOrder, Order, OrderBalance, OrderNote, OrderStatus, Parcel,
+    RatesSource, StoreCredit, UnitsOf,
+};
 
 /// Declares a text of one line, with its size limit, for the OpenAPI document.
 macro_rules! texts {
@@ -240,4 +244,80 @@ pub struct OrderDetail {
     pub notes: Vec<OrderNote>,
     #[serde(default)]
     pub tags: Vec<String>,
+    /// When the order was recorded, or got its current `version`.
+    #[serde(
+        default,
+        with = "time::serde::rfc3339::option",
+        skip_serializing_if = "Option::is_none"
+    )]
+    #[schema(value_type = String, format = DateTime)]
+    pub updated_at: Option<OffsetDateTime>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = RatesSource, inline)]
+    pub rates_source: Option<RatesSource>,
+    /// The number of the exemption certificate with which the buyer pays no tax.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tax_certificate: Option<String>,
+    /// Sellers get none.
+    #[serde(flatten)]
+    #[schema(value_type = OwnFields)]
+    pub own_fields: Option<OwnFields>,
+    /// Open lines that need no shipping, in an order with parcels. `hand-over` completes them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub services_to_hand_over: Vec<Sku>,
+    /// The order to which this one adds items, or whose items it replaces. Only `GET` has it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(inline)]
+    pub follows: Option<LinkedOrder>,
+    /// Only `GET` has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(inline)]
+    pub followed_by: Vec<LinkedOrder>,
+    /// Drafts that follow this order, and that nobody has placed or paid yet. Only `GET` has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub open_drafts: Vec<Uuid>,
+    /// The linked orders that can go into one parcel with this one now, the oldest first. Only `GET`
+    /// has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(inline)]
+    pub ships_with: Vec<LinkedOrder>,
+    /// The gift cards that refunds have issued, the oldest first. Only `GET` has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(inline)]
+    pub store_credit: Vec<StoreCredit>,
+    /// Only `GET` has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(inline)]
+    pub exchanges: Vec<Exchange>,
+}
+
+impl OrderDetail {
+    /// An unpaid order, without any of the optional details.
+    pub fn new(order: Order, shopper_id: ShopperId, version: i32) -> Self {
+        Self {
+            order,
+            contact: None,
+            shopper_id,
+            version,
+            is_paid: false,
+            balance: None,
+            refunded_units: Vec::new(),
+            allowed: Vec::new(),
+            history: Vec::new(),
+            effects: Vec::new(),
+            notes: Vec::new(),
+            tags: Vec::new(),
+            updated_at: None,
+            rates_source: None,
+            tax_certificate: None,
+            own_fields: None,
+            services_to_hand_over: Vec::new(),
+            follows: None,
+            followed_by: Vec::new(),
+            open_drafts: Vec::new(),
+            ships_with: Vec::new(),
+            store_credit: Vec::new(),
+            exchanges: Vec::new(),
+        }
+    }
 }

@@ -3,8 +3,9 @@
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, Sku};
 use utoipa::ToSchema;
+use uuid::Uuid;
 
-use crate::RefundPreview;
+use crate::{LinkedOrder, RefundPreview};
 
 /// A gift card that a refund has issued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -77,4 +78,29 @@ impl ReplacementItem {
             is_sold_out: false,
         }
     }
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum ExchangeState {
+    /// The customer has the store credit, but the shop has not saved the draft. `finish` does.
+    Unfinished,
+    /// The draft waits for its payment link to be paid, or for stock.
+    Open,
+    Placed,
+    /// Staff deleted the draft. The customer keeps the store credit.
+    Deleted,
+}
+
+/// A refund whose store credit pays for a draft.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
+pub struct Exchange {
+    /// Also the id of its draft.
+    pub id: Uuid,
+    #[schema(inline)]
+    pub state: ExchangeState,
+    /// The order of the replacement.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(inline)]
+    pub order: Option<LinkedOrder>,
 }

@@ -2,7 +2,7 @@
 //! explains them.
 
 mod content;
-pub(crate) mod linked;
+mod linked;
 pub(crate) mod payment_link;
 mod placing;
 pub(crate) mod routes;

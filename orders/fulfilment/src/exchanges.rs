@@ -11,7 +11,7 @@ use std::{sync::Arc, time::Duration};
 use axum::extract::{Path, State};
 use http::{HeaderMap, StatusCode};
 use inventory_api::Consistency;
-use orders_api::{ExchangePreview, UnitsOf, messages, paths::admin};
+use orders_api::{Exchange, ExchangePreview, UnitsOf, messages, paths::admin};
 use orders_http::{Answer, database_failed, failed, required_key, unavailable};
 use orders_outbox::{ReturnedUnits, Units};
 use orders_pricing::gift_card_sku;
@@ -35,7 +35,7 @@ use crate::{
     drafts::Placement,
     staff::previews::preview,
     staff_checkout::id_of,
-    store_credit::Exchange,
+    store_credit::exchange_of,
     transition::{carry_out, refusal},
 };
 
@@ -246,7 +246,7 @@ impl App {
         }
         let is_open = draft.order.is_none() && draft.content.is_some();
         let result = ExchangeResult {
-            exchange: Exchange::of(id, Some(&draft)),
+            exchange: exchange_of(id, Some(&draft)),
             payment_link: is_open.then(|| self.payment_link(&draft)),
             problem,
         };

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::{documents, drafts, exchanges, internal, shopper, staff, staff_view, sub_orders};
+use crate::{documents, drafts, exchanges, internal, shopper, staff, sub_orders};
 use axum::{
     Router,
     routing::{get, post},
@@ -25,7 +25,7 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(shopper::tracking::find))
         .routes(routes!(shopper::tracking::track))
         .routes(routes!(documents::invoice));
-    let mut staff = OpenApiRouter::new()
+    let staff = OpenApiRouter::new()
         .routes(routes!(staff::list::list, staff::phone_orders::create))
         .routes(routes!(
             drafts::routes::list_drafts,
@@ -80,7 +80,6 @@ pub fn routes() -> Routes<Arc<App>> {
         .routes(routes!(staff::order::decline_return))
         .routes(routes!(staff::unpaid::list))
         .routes(routes!(staff::quotes::quote));
-    staff_view::describe(staff.get_openapi_mut());
     let internal = Router::new()
         .route(paths::INTERNAL_ORDER, get(internal::notifications::order))
         .route(paths::ORDERS_TO_TELL, post(internal::notifications::orders))

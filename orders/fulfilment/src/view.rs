@@ -121,16 +121,12 @@ impl App {
 impl App {
     pub(crate) async fn show(&self, id: &str) -> Answer {
         let order = self.annotated(id).await?;
-        let detail = self.detail_of(&order).await;
+        let mut detail = self.detail_of(&order).await;
         let Some(seller) = calling_seller() else {
-            let linked = self.linked_orders(&order.aggregate).await?;
-            let credit = self.issued_credit(&order.aggregate).await?;
-            return Ok(staff_view::respond_with_links(
-                &order.aggregate,
-                &detail,
-                &linked,
-                &credit,
-            ));
+            let aggregate = &order.aggregate;
+            self.add_linked_orders(aggregate, &mut detail).await?;
+            self.add_store_credit(aggregate, &mut detail).await?;
+            return Ok(staff_view::respond(aggregate, detail));
         };
         let mut sub_order = order
             .aggregate
@@ -147,7 +143,7 @@ impl App {
             right.until = right.parts.first().map(|own| own.until);
             (!right.lines.is_empty()).then_some(right)
         });
-        Ok(staff_view::respond(&order.aggregate, &sub_order))
+        Ok(staff_view::respond(&order.aggregate, sub_order))
     }
 
     pub async fn detail(&self, id: &str) -> Result<OrderDetail, ProblemResponse> {

@@ -179,6 +179,9 @@ impl AcceptedOrder {
             cancelled: 0,
             backordered: self.priced.backordered_units(&line.sku),
             seller: self.priced.sellers.get(&line.sku).cloned(),
+            amount: None,
+            tax: None,
+            tax_ppm: None,
         };
         Order {
             id,
@@ -186,6 +189,8 @@ impl AcceptedOrder {
             status,
             lines: self.lines().map(line).collect(),
             cost: self.priced.cost(),
+            shipping_amount: None,
+            shipping_tax: None,
             delivery_address: self.address.clone(),
             billing: self.priced.billing.clone(),
             placed_at: self.placed_at(),

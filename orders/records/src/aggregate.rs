@@ -392,6 +392,9 @@ impl OrderAggregate {
             cancelled: state.cancelled,
             backordered: self.priced.backordered_units(&line.sku).min(state.left()),
             seller: self.priced.sellers.get(&line.sku).cloned(),
+            amount: None,
+            tax: None,
+            tax_ppm: None,
         };
         let units = |units: &Units| {
             Some(UnitsOf {
@@ -433,6 +436,8 @@ impl OrderAggregate {
                 .map(line)
                 .collect(),
             cost,
+            shipping_amount: None,
+            shipping_tax: None,
             delivery_address: self.address.clone(),
             billing: self.priced.billing.clone(),
             placed_at: self.placed_at,
@@ -459,10 +464,7 @@ impl OrderAggregate {
             last_error: row.last_error.clone().filter(|_| !row.is_done),
         };
         OrderDetail {
-            order: self.order(),
             contact: self.contact.clone(),
-            shopper_id: self.shopper,
-            version: self.state.version,
             is_paid: self.state.has_money(),
             balance: Some(self.balance()),
             refunded_units: self.refunded_units(),
@@ -474,8 +476,8 @@ impl OrderAggregate {
                 .collect(),
             history: self.history.clone(),
             effects: self.effects.iter().map(effect).collect(),
-            notes: Vec::new(),
             tags: self.state.tags.clone(),
+            ..OrderDetail::new(self.order(), self.shopper, self.state.version)
         }
     }
 }

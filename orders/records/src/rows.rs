@@ -43,6 +43,8 @@ pub(crate) fn order(row: OrderRow) -> Order {
             .map(|item| line(item, &row.price))
             .collect(),
         cost: row.price.cost(),
+        shipping_amount: None,
+        shipping_tax: None,
         delivery_address: row.delivery_address.0,
         billing: row.price.billing.clone(),
         placed_at: row.placed_at,
@@ -70,5 +72,8 @@ fn line(item: ItemRow, priced: &Priced) -> OrderLine {
         unit_price: Money::new(item.unit_amount, priced.quote.currency),
         cancelled: 0,
         backordered: 0,
+        amount: None,
+        tax: None,
+        tax_ppm: None,
     }
 }

@@ -7,7 +7,9 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, StatusCode};
-use orders_api::{Address, Billing, Contact, QuoteResponse, UnitsOf, WayToPay, paths::admin};
+use orders_api::{
+    Address, Billing, Contact, LinkedOrder, QuoteResponse, UnitsOf, WayToPay, paths::admin,
+};
 use orders_http::{Answer, cursor, database_failed, idempotency_key};
 use orders_pricing::Off;
 use orders_records::drafts::{DraftContent, DraftFields, StoredDraft};
@@ -25,7 +27,6 @@ use uuid::Uuid;
 use super::{
     Placement,
     content::{quote, refused},
-    linked::LinkedOrder,
     placing::no_such_draft,
     unit::outdated,
 };

@@ -38,7 +38,7 @@ impl App {
             Some(seller) => order.for_seller(&seller).ok_or_else(no_such_order)?,
             None => order.detail(),
         };
-        Ok(staff_view::respond(&order, &detail))
+        Ok(staff_view::respond(&order, detail))
     }
 
     /// Takes the card payment that the customer has authorised, before staff record another one. A
@@ -117,7 +117,7 @@ pub(crate) async fn allocate(
     let request = transition_request(&id, &headers, body.reason.as_deref(), command)?;
     app.check_seen(&request).await?;
     let order = app.allocate_named(request, &named).await?;
-    Ok(staff_view::respond(&order, &order.detail()))
+    Ok(staff_view::respond(&order, order.detail()))
 }
 
 #[derive(Debug, IntoParams)]

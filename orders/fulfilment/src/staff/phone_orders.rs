@@ -15,7 +15,7 @@ use orders_http::{Answer, database_failed, no_such_order, required_key};
 use orders_pricing::Id;
 use orders_records::FieldsClaim;
 use serde::{Deserialize, Serialize};
-use serde_json::{Value, json};
+use serde_json::json;
 use sha2::{Digest, Sha256};
 use storefront_service::{Context, ProblemResponse, Staff, StrictJson, private};
 use storefront_types::{Currency, IdempotencyKey, OwnFields, Problem, ProblemType, ShopperId};
@@ -25,7 +25,7 @@ use crate::{
     app::App,
     redaction::check_may_set_contact,
     staff_checkout::{owner_of, place},
-    staff_view::with_amounts,
+    staff_view::add_amounts,
 };
 
 /// No price has this id. So the checkout only finds the order of its key, or makes a quote.
@@ -65,7 +65,7 @@ pub(crate) struct PhoneOrder {
 struct TakenOrder {
     #[serde(flatten)]
     #[schema(value_type = Order)]
-    order: Value,
+    order: Box<Order>,
     #[serde(flatten)]
     own: OwnFields,
 }
@@ -204,7 +204,7 @@ pub(crate) async fn create(
         }
     }
     match bought.map_err(not_bought) {
-        Ok(Bought::Placed(order)) => {
+        Ok(Bought::Placed(mut order)) => {
             let author = staff.to_string();
             let noted =
                 app.states
@@ -212,14 +212,14 @@ pub(crate) async fn create(
             noted.await.map_err(database_failed)?;
             let stored = app.states.read(order.id).await.map_err(database_failed)?;
             let stored = stored.ok_or_else(no_such_order)?;
+            add_amounts(&mut order, &stored.priced.quote);
             let taken = TakenOrder {
-                order: with_amounts(&order, &stored.priced.quote),
+                order,
                 own: stored.own_fields,
             };
             Ok(private(StatusCode::CREATED, &taken))
         }
         Ok(Bought::Accepted(order)) => {
-            let order = json!(order);
             Ok(private(StatusCode::ACCEPTED, &TakenOrder { order, own }))
         }
         Err(refusal) => {

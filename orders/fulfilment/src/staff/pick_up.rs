@@ -30,7 +30,7 @@ impl App {
         self.allocate_first(id).await?;
         let request = self.past_routine(&request).await?;
         let done = carry_out(self, &background_context(), &request).await?;
-        Ok(staff_view::respond(&done, &done.detail()))
+        Ok(staff_view::respond(&done, done.detail()))
     }
 }
 

@@ -101,5 +101,5 @@ pub(crate) async fn retry_refund(State(app): State<Arc<App>>, Path(id): Path<Str
         .map_err(|_| invalid_field("id", messages::invalid_order_id()))?;
     let retried = app.states.retry_refunds(id).await;
     let order = retried.map_err(|error| refusal(id, error))?;
-    Ok(staff_view::respond(&order, &order.detail()))
+    Ok(staff_view::respond(&order, order.detail()))
 }

@@ -93,18 +93,11 @@ impl OrderAggregate {
         let mut allowed = sub_order.state.allowed();
         allowed.retain(|command| OF_SELLERS.contains(command));
         Some(OrderDetail {
-            order,
-            contact: None,
-            shopper_id: ShopperId::new(Uuid::nil()),
-            version: self.state.version,
             is_paid: self.state.has_money(),
-            balance: None,
             refunded_units: sub_order.refunded_units(),
             allowed: allowed.into_iter().map(str::to_owned).collect(),
             history: self.history_for(seller),
-            effects: Vec::new(),
-            notes: Vec::new(),
-            tags: Vec::new(),
+            ..OrderDetail::new(order, ShopperId::new(Uuid::nil()), self.state.version)
         })
     }
 
