@@ -6,21 +6,24 @@ use std::{
 };
 
 use orders_api::{Assistants, StoredAssistants, messages, paths};
-use orders_db::{Connections, DatabaseError, Wakeup, within};
-use sqlx::{Connection, types::Json};
-use storefront_service::{
-    audit::{self, VersionConflict},
-    jobs::Job,
-};
+use orders_db::{Connections, DatabaseError, Wakeup};
+use storefront_service::jobs::Job;
 use storefront_types::FieldError;
 use texts::clean;
 use url::Url;
 
+use crate::setting::{Setting, Versioned};
+
 /// Edges get a copy in memory, so that no assistant waits for PostgreSQL in another region.
 const COPY_INTERVAL: Duration = Duration::from_secs(2);
 
-/// The object in the log of changes.
-const OBJECT: (&str, &str) = ("assistants", "shop");
+pub(crate) const ASSISTANTS: Setting<Assistants> = Setting::new(
+    "assistants",
+    "select value, version from assistants",
+    "insert into assistants (version, value) values ($1::bigint + 1, $2)
+     on conflict (is_only) do update set version = excluded.version, value = excluded.value
+     where assistants.version = $1 returning version",
+);
 
 /// Every edge holds all of them in memory.
 const MAX_PLATFORMS: usize = 50;
@@ -48,28 +51,21 @@ impl AssistantStore {
         }
     }
 
-    fn shown(&self, settings: Assistants, version: i64) -> StoredAssistants {
-        let path = paths::GOOGLE_FEED.replace("{key}", &settings.feed_key);
-        StoredAssistants {
-            feed_url: settings
-                .has_feed
-                .then(|| format!("{}{path}", self.shop_url)),
-            settings,
-            version,
-        }
-    }
-
     pub async fn read(&self) -> Result<StoredAssistants, DatabaseError> {
-        let query =
-            sqlx::query_as::<_, (Json<Assistants>, i64)>("select value, version from assistants");
-        let stored = match within(query.fetch_optional(&self.sql)).await? {
-            Some((Json(settings), version)) => self.shown(settings, version),
-            None => StoredAssistants::default(),
-        };
-        Ok(self.keep(stored))
+        Ok(self.keep(ASSISTANTS.read(&self.sql).await?))
     }
 
-    fn keep(&self, stored: StoredAssistants) -> StoredAssistants {
+    /// Remembers what PostgreSQL has, and returns it as the API shows it.
+    pub(crate) fn keep(
+        &self,
+        Versioned { value, version }: Versioned<Assistants>,
+    ) -> StoredAssistants {
+        let path = paths::GOOGLE_FEED.replace("{key}", &value.feed_key);
+        let stored = StoredAssistants {
+            feed_url: value.has_feed.then(|| format!("{}{path}", self.shop_url)),
+            settings: value,
+            version,
+        };
         *self.last.write().unwrap_or_else(PoisonError::into_inner) = Some(stored.clone());
         stored
     }
@@ -78,48 +74,6 @@ impl AssistantStore {
     pub fn last(&self) -> Option<StoredAssistants> {
         let last = self.last.read().unwrap_or_else(PoisonError::into_inner);
         last.clone()
-    }
-
-    /// Replaces the settings. Returns `None` if they no longer have the version of `before`.
-    pub async fn save(
-        &self,
-        before: &StoredAssistants,
-        settings: Assistants,
-    ) -> Result<Option<StoredAssistants>, DatabaseError> {
-        let old = serde_json::to_value(&before.settings).unwrap_or_default();
-        let new = serde_json::to_value(&settings).unwrap_or_default();
-        let saved = within(async {
-            let mut sql = self.sql.acquire().await?;
-            let mut transaction = sql.begin().await?;
-            let version: Option<i64> = sqlx::query_scalar(
-                "insert into assistants (version, value) values ($1::bigint + 1, $2)
-                 on conflict (is_only) do update set version = excluded.version, value = excluded.value
-                 where assistants.version = $1 returning version",
-            )
-            .bind(before.version)
-            .bind(&new)
-            .fetch_optional(&mut *transaction)
-            .await?;
-            if let Some(version) = version {
-                let from = Some((before.version, &old));
-                audit::record_change(&mut transaction, OBJECT, from, Some((version, &new))).await?;
-            }
-            transaction.commit().await?;
-            Ok(version)
-        });
-        Ok(saved
-            .await?
-            .map(|version| self.keep(self.shown(settings, version))))
-    }
-
-    /// Explains why the settings no longer have the version `seen`.
-    pub async fn conflict(&self, seen: i64) -> Result<VersionConflict, DatabaseError> {
-        let current = self.read().await?.version;
-        within(async {
-            let mut sql = self.sql.acquire().await?;
-            audit::version_conflict(&mut sql, OBJECT, seen, current).await
-        })
-        .await
     }
 
     /// Keeps [`Self::last`] current. Never ends.

@@ -10,23 +10,16 @@ use std::{
 
 use orders_api::{Business, PublicBusiness, StoredBusiness, messages};
 use orders_db::{Connections, DatabaseError, Wakeup, within};
-use serde_json::{Map, Value, json};
-use sqlx::{Connection, Row, types::Json};
-use storefront_service::{
-    audit::{self, VersionConflict},
-    jobs::Job,
-    merge_patch,
-};
+use serde_json::{Value, json};
+use sqlx::{Connection, Row};
+use storefront_service::{jobs::Job, merge_patch};
 use storefront_types::{Country, FieldError};
 use texts::{Email, PhoneNumber, clean, country::Profile, zone::Zone};
 
-use crate::presets;
+use crate::{presets, setting::Setting};
 
 /// A change counts everywhere after this time.
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
-
-/// The object in the log of changes.
-const OBJECT: (&str, &str) = ("business", "shop");
 
 const MAX_NAME: usize = 200;
 const MAX_ADDRESS: usize = 1_000;
@@ -34,15 +27,22 @@ const MAX_TAX_NUMBER: usize = 100;
 const MAX_CONTACT: usize = 500;
 const MAX_PHONE: usize = 40;
 
-/// The fields that `business_details` stores.
-const DETAILS: [&str; 3] = ["country", "email", "phone"];
-
 /// The market that sells where no other one does is the default one.
 const READ: &str = "
     select (select version from business) as version, (select value from business) as value,
         (select value from business_details) as details, (select presets_of from business_details) as presets_of,
         (select value ->> 'default_country' from setting where kind = 'market'
          order by value ->> 'countries' <> '[]', value ->> 'currency' is not null, id limit 1) as country";
+
+/// Its `read` lacks the details, which [`BusinessStore::read`] adds.
+pub(crate) const BUSINESS: Setting<Business> = Setting::new(
+    "business",
+    "select value, version from business",
+    "insert into business (version, value) select $1::bigint + 1, $2::jsonb - array['country', 'email', 'phone']
+     where $1 = 0 or exists (select from business)
+     on conflict (is_only) do update set version = excluded.version, value = excluded.value
+     where business.version = $1 returning version",
+);
 
 /// The business as of the last look at PostgreSQL.
 #[derive(Clone, Debug)]
@@ -58,13 +58,6 @@ pub struct Known {
     pub country: String,
     /// When the read began. A slow read does not replace a later one.
     read_at: Instant,
-}
-
-/// The result of a change.
-pub enum Saved {
-    Now(Box<Known>),
-    /// Somebody else changed the business first.
-    Conflict(Box<VersionConflict>),
 }
 
 /// Cheap to clone.
@@ -166,32 +159,26 @@ impl BusinessStore {
         Ok(known)
     }
 
-    /// Replaces the business if it still has the version of `before`.
-    pub async fn save(&self, before: &Known, business: &Business) -> Result<Saved, DatabaseError> {
-        let old = json!(before.business);
-        let new = json!(business);
-        let mut value = new.clone();
-        let take = |name: &str| value.as_object_mut()?.remove_entry(name);
-        let details: Map<String, Value> = DETAILS.into_iter().filter_map(take).collect();
+    /// Replaces the business. Returns `None` if it no longer has the version of `before`.
+    pub(crate) async fn save(
+        &self,
+        before: &Known,
+        business: &Business,
+    ) -> Result<Option<Known>, DatabaseError> {
+        let details =
+            json!({"country": business.country, "email": business.email, "phone": business.phone});
         let saved = within(async {
             let mut sql = self.sql.acquire().await?;
             let mut transaction = sql.begin().await?;
-            let version: Option<i64> = sqlx::query_scalar(
-                "insert into business (version, value) select $1::bigint + 1, $2
-                 where $1 = 0 or exists (select from business)
-                 on conflict (is_only) do update set version = excluded.version, value = excluded.value
-                 where business.version = $1 returning version",
-            )
-            .bind(before.version)
-            .bind(&value)
-            .fetch_optional(&mut *transaction)
-            .await?;
-            if let Some(version) = version {
+            let written =
+                BUSINESS.write(&mut transaction, before.version, &before.business, business);
+            let version = written.await?;
+            if version.is_some() {
                 sqlx::query(
                     "insert into business_details (value) values ($1)
                      on conflict (is_only) do update set value = excluded.value",
                 )
-                .bind(Json(&details))
+                .bind(&details)
                 .execute(&mut *transaction)
                 .await?;
                 if let Some(country) = business.country
@@ -199,18 +186,13 @@ impl BusinessStore {
                 {
                     presets::apply(&mut transaction, country).await?;
                 }
-                let from = Some((before.version, &old));
-                audit::record_change(&mut transaction, OBJECT, from, Some((version, &new))).await?;
             }
             transaction.commit().await?;
             Ok(version)
         });
         let saved = saved.await?;
         let now = self.read().await?;
-        if saved.is_some() {
-            return Ok(Saved::Now(Box::new(now)));
-        }
-        self.conflict(before.version, now.version).await
+        Ok(saved.map(|_| now))
     }
 
     /// Names the country of a business that has none. A new shop also gets its presets.
@@ -237,15 +219,6 @@ impl BusinessStore {
         });
         added.await?;
         self.read().await.map(drop)
-    }
-
-    /// Explains why the business no longer has the version `seen`.
-    pub async fn conflict(&self, seen: i64, current: i64) -> Result<Saved, DatabaseError> {
-        let conflict = within(async {
-            let mut sql = self.sql.acquire().await?;
-            audit::version_conflict(&mut sql, OBJECT, seen, current).await
-        });
-        Ok(Saved::Conflict(Box::new(conflict.await?)))
     }
 
     /// Keeps [`Self::known`] current. Never ends.

@@ -10,6 +10,7 @@ mod local_rates;
 mod presets;
 mod quote_hook;
 mod routes;
+mod setting;
 mod store;
 
 pub use app::App;

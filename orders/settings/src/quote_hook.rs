@@ -6,11 +6,16 @@ use orders_db::{Connections, DatabaseError, within};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sqlx::{Connection, types::Json};
-use storefront_service::audit::{self, VersionConflict};
+use storefront_service::audit;
 use utoipa::ToSchema;
 
-/// The object in the log of changes.
-const OBJECT: (&str, &str) = ("quote_hook", "shop");
+use crate::setting::Setting;
+
+pub(crate) const QUOTE_HOOK: Setting<QuoteHookFields> = Setting::new(
+    "quote_hook",
+    "select value, version from quote_hook",
+    "update quote_hook set value = $2, version = nextval('setting_version') where version = $1 returning version",
+);
 
 const DEFAULT_TIMEOUT_MS: u32 = 1_500;
 
@@ -74,55 +79,6 @@ pub(crate) async fn endpoint(sql: &Connections) -> Result<Option<HookEndpoint>, 
     }))
 }
 
-/// The fields with their version.
-pub(crate) async fn read(sql: &Connections) -> Result<(QuoteHookFields, i64), DatabaseError> {
-    let row =
-        sqlx::query_as::<_, (Json<QuoteHookFields>, i64)>("select value, version from quote_hook");
-    let (Json(fields), version) = within(row.fetch_one(sql)).await?;
-    Ok((fields, version))
-}
-
-/// Returns the new version, or `None` if the fields no longer have the version `seen`.
-pub(crate) async fn save(
-    sql: &Connections,
-    (before, seen): (&QuoteHookFields, i64),
-    after: &QuoteHookFields,
-) -> Result<Option<i64>, DatabaseError> {
-    let old = json!(before);
-    let new = json!(after);
-    within(async {
-        let mut sql = sql.acquire().await?;
-        let mut transaction = sql.begin().await?;
-        let version: Option<i64> = sqlx::query_scalar(
-            "update quote_hook set value = $2, version = nextval('setting_version') where version = $1 returning version",
-        )
-        .bind(seen)
-        .bind(&new)
-        .fetch_optional(&mut *transaction)
-        .await?;
-        if let Some(version) = version {
-            let from = Some((seen, &old));
-            audit::record_change(&mut transaction, OBJECT, from, Some((version, &new))).await?;
-        }
-        transaction.commit().await?;
-        Ok(version)
-    })
-    .await
-}
-
-/// Explains why the fields no longer have the version `seen`.
-pub(crate) async fn conflict(
-    sql: &Connections,
-    seen: i64,
-) -> Result<VersionConflict, DatabaseError> {
-    let (_, current) = read(sql).await?;
-    within(async {
-        let mut sql = sql.acquire().await?;
-        audit::version_conflict(&mut sql, OBJECT, seen, current).await
-    })
-    .await
-}
-
 /// Replaces the secret, and returns it as receivers take it.
 pub(crate) async fn new_secret(sql: &Connections) -> Result<String, DatabaseError> {
     within(async {
@@ -140,7 +96,7 @@ pub(crate) async fn new_secret(sql: &Connections) -> Result<String, DatabaseErro
         .await?;
         let [old, new] = ["old", "new"].map(|age| json!({"secret": age}));
         let from = Some((seen, &old));
-        audit::record_change(&mut transaction, OBJECT, from, Some((version, &new))).await?;
+        audit::record_change(&mut transaction, QUOTE_HOOK.object(), from, Some((version, &new))).await?;
         transaction.commit().await?;
         Ok(secret)
     })

@@ -12,13 +12,17 @@ use orders_http::{Answer, database_failed, unavailable};
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 use storefront_service::{
-    ProblemResponse, StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch,
-    parse_object, private, with_etag,
+    ProblemResponse, StrictJson, audit::VersionConflict, invalid, merge_patch, parse_object,
+    private, with_etag,
 };
 use storefront_token::new_session_id;
 use storefront_types::{FieldError, Problem, ProblemType};
 
-use crate::{app::App, assistants::check};
+use crate::{
+    app::App,
+    assistants::{ASSISTANTS, check},
+    setting::Versioned,
+};
 
 fn body(stored: &StoredAssistants) -> Response {
     with_etag(private(StatusCode::OK, stored), stored.version)
@@ -89,36 +93,30 @@ pub(super) async fn change(
     headers: HeaderMap,
     StrictJson(patch): StrictJson<Value>,
 ) -> axum::response::Result<Response> {
-    let seen = expected_version(&headers)?;
-    let store = &app.assistants;
-    let before = store.read().await.map_err(database_failed)?;
-    if before.version == seen {
-        let settings = patched(&before.settings, patch)?;
-        let saved = store.save(&before, settings).await;
-        if let Some(stored) = saved.map_err(database_failed)? {
-            return Ok(body(&stored));
-        }
-    }
-    let conflict = store.conflict(seen).await.map_err(database_failed)?;
-    Err(conflict.into())
+    let changed = ASSISTANTS.change(&app.sql, &headers, |before| patched(before, patch));
+    Ok(body(&app.assistants.keep(changed.await?)))
 }
 
 /// Gives a platform a new API key. Its former key stops working within seconds.
 #[utoipa::path(post, path = admin::PLATFORM_KEY, extensions(("x-permission" = json!("settings"))), params(("name" = String, Path)),
     responses((status = 201, body = PlatformKey), (status = 400, body = Problem), (status = 404, body = Problem)))]
 pub(crate) async fn new_key(State(app): State<Arc<App>>, Path(name): Path<String>) -> Answer {
-    let before = app.assistants.read().await.map_err(database_failed)?;
-    let mut settings = before.settings.clone();
+    let before = ASSISTANTS.read(&app.sql).await.map_err(database_failed)?;
+    let mut settings = before.value.clone();
     let platform = settings.platforms.get_mut(&name).ok_or_else(|| {
         Problem::new(ProblemType::NotFound).detail(messages::platform_not_found())
     })?;
     let secret = format!("ucp_{}{}", random()?, random()?);
     platform.key_hash = hex::encode(Sha256::digest(secret.as_bytes()));
     refuse(check(&mut settings))?;
-    let saved = app.assistants.save(&before, settings).await;
-    if saved.map_err(database_failed)?.is_none() {
+    let saved = ASSISTANTS.save(&app.sql, &before, &settings).await;
+    let Some(version) = saved.map_err(database_failed)? else {
         return Err(unavailable(messages::settings_changed()));
-    }
+    };
+    app.assistants.keep(Versioned {
+        value: settings,
+        version,
+    });
     let key = PlatformKey {
         platform: name,
         secret,

@@ -8,14 +8,14 @@ use orders_api::{Business, StoredBusiness, paths::admin};
 use orders_http::{Answer, database_failed};
 use serde_json::{Value, json};
 use storefront_service::{
-    StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch, parse_object,
-    private, with_etag,
+    ProblemResponse, StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch,
+    parse_object, private, with_etag,
 };
 use storefront_types::Problem;
 
 use crate::{
     app::App,
-    business::{Known, Saved, checked},
+    business::{BUSINESS, Known, checked},
 };
 
 fn body(app: &App, known: &Known) -> Response {
@@ -36,6 +36,31 @@ pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
     Ok(body(&app, &known))
 }
 
+fn patched(known: &Known, patch: Value) -> Result<Business, ProblemResponse> {
+    if !patch.is_object() {
+        return Err(invalid("body", "send an object with the fields to change"));
+    }
+    let mut document = json!(known.business);
+    merge_patch(&mut document, patch);
+    let (parsed, mut wrong) = parse_object::<Business>(document);
+    let (mut business, more) = checked(parsed.unwrap_or_default());
+    wrong.extend(more);
+    if !wrong.is_empty() {
+        return Err(Problem::invalid_fields(wrong).into());
+    }
+    // A zone that staff chose within the former country does not move with the business.
+    let is_of_former = |zone: &str| {
+        known
+            .profile()
+            .is_some_and(|former| former.zones.contains(&zone))
+    };
+    if business.country != known.business.country && business.time_zone == known.business.time_zone
+    {
+        business.time_zone.take_if(|zone| is_of_former(zone));
+    }
+    Ok(business)
+}
+
 /// Changes the business with a JSON merge patch (RFC 7396). New invoices show it.
 #[utoipa::path(patch, path = admin::BUSINESS, extensions(("x-permission" = json!("settings"))),
     params(("If-Match" = String, Header, description = "The `ETag`")),
@@ -48,36 +73,13 @@ pub(super) async fn change(
 ) -> axum::response::Result<Response> {
     let seen = expected_version(&headers)?;
     let known = app.business.read().await.map_err(database_failed)?;
-    let saved = if known.version == seen {
-        if !patch.is_object() {
-            return Err(invalid("body", "send an object with the fields to change").into());
+    if known.version == seen {
+        let business = patched(&known, patch)?;
+        let saved = app.business.save(&known, &business).await;
+        if let Some(known) = saved.map_err(database_failed)? {
+            return Ok(body(&app, &known));
         }
-        let mut document = json!(known.business);
-        merge_patch(&mut document, patch);
-        let (parsed, mut wrong) = parse_object::<Business>(document);
-        let (mut business, more) = checked(parsed.unwrap_or_default());
-        wrong.extend(more);
-        if !wrong.is_empty() {
-            let problem = Problem::invalid_fields(wrong);
-            return Err(storefront_service::ProblemResponse::from(problem).into());
-        }
-        // A zone that staff chose within the former country does not move with the business.
-        let is_of_former = |zone: &str| {
-            known
-                .profile()
-                .is_some_and(|former| former.zones.contains(&zone))
-        };
-        if business.country != known.business.country
-            && business.time_zone == known.business.time_zone
-        {
-            business.time_zone.take_if(|zone| is_of_former(zone));
-        }
-        app.business.save(&known, &business).await
-    } else {
-        app.business.conflict(seen, known.version).await
-    };
-    match saved.map_err(database_failed)? {
-        Saved::Now(known) => Ok(body(&app, &known)),
-        Saved::Conflict(conflict) => Err((*conflict).into()),
     }
+    let conflict = BUSINESS.conflict(&app.sql, seen).await;
+    Err(conflict.map_err(database_failed)?.into())
 }

@@ -8,15 +8,16 @@ use orders_http::{Answer, database_failed};
 use serde::Serialize;
 use serde_json::{Value, json};
 use storefront_service::{
-    ProblemResponse, StrictJson, audit::VersionConflict, expected_version, merge_patch,
-    parse_object, private, with_etag,
+    ProblemResponse, StrictJson, audit::VersionConflict, merge_patch, parse_object, private,
+    with_etag,
 };
 use storefront_types::Problem;
 use utoipa::ToSchema;
 
 use crate::{
     app::App,
-    checkout_settings::{self, CheckoutSettingsFields},
+    checkout_settings::{CHECKOUT_SETTINGS, CheckoutSettingsFields},
+    setting::Versioned,
 };
 
 #[derive(Serialize, ToSchema)]
@@ -27,9 +28,9 @@ struct CheckoutSettings {
     version: i64,
 }
 
-fn body(fields: CheckoutSettingsFields, version: i64) -> Response {
+fn body(Versioned { value, version }: Versioned<CheckoutSettingsFields>) -> Response {
     let settings = CheckoutSettings {
-        requires_payment_method: fields.requires_payment_method,
+        requires_payment_method: value.requires_payment_method,
         version,
     };
     with_etag(private(StatusCode::OK, &settings), version)
@@ -39,9 +40,8 @@ fn body(fields: CheckoutSettingsFields, version: i64) -> Response {
 #[utoipa::path(get, path = "/admin/v1/checkout-settings", extensions(("x-permission" = json!("any"))),
     responses((status = 200, body = CheckoutSettings)))]
 pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
-    let found = checkout_settings::read(&app.sql).await;
-    let (fields, version) = found.map_err(database_failed)?;
-    Ok(body(fields, version))
+    let stored = CHECKOUT_SETTINGS.read(&app.sql).await;
+    Ok(body(stored.map_err(database_failed)?))
 }
 
 fn patched(
@@ -65,16 +65,6 @@ pub(super) async fn change(
     headers: HeaderMap,
     StrictJson(patch): StrictJson<Value>,
 ) -> axum::response::Result<Response> {
-    let seen = expected_version(&headers)?;
-    let found = checkout_settings::read(&app.sql).await;
-    let (before, version) = found.map_err(database_failed)?;
-    if version == seen {
-        let after = patched(before, patch)?;
-        let saved = checkout_settings::save(&app.sql, (before, seen), after).await;
-        if let Some(version) = saved.map_err(database_failed)? {
-            return Ok(body(after, version));
-        }
-    }
-    let conflict = checkout_settings::conflict(&app.sql, seen).await;
-    Err(conflict.map_err(database_failed)?.into())
+    let changed = CHECKOUT_SETTINGS.change(&app.sql, &headers, |before| patched(*before, patch));
+    Ok(body(changed.await?))
 }

@@ -9,8 +9,8 @@ use orders_http::{Answer, database_failed};
 use serde::Serialize;
 use serde_json::{Value, json};
 use storefront_service::{
-    ProblemResponse, StrictJson, audit::VersionConflict, expected_version, invalid, merge_patch,
-    parse_object, private, with_etag,
+    ProblemResponse, StrictJson, audit::VersionConflict, invalid, merge_patch, parse_object,
+    private, with_etag,
 };
 use storefront_types::{FieldError, Problem};
 use storefront_webhook::checked_url;
@@ -18,7 +18,8 @@ use utoipa::ToSchema;
 
 use crate::{
     app::App,
-    quote_hook::{self, MAX_TIMEOUT_MS, OnFailure, QuoteHookFields},
+    quote_hook::{self, MAX_TIMEOUT_MS, OnFailure, QUOTE_HOOK, QuoteHookFields},
+    setting::Versioned,
 };
 
 /// Servers refuse longer ones.
@@ -40,16 +41,11 @@ struct QuoteHookSecret {
     secret: String,
 }
 
-fn body(fields: QuoteHookFields, version: i64) -> Response {
-    let QuoteHookFields {
-        url,
-        timeout_ms,
-        on_failure,
-    } = fields;
+fn body(Versioned { value, version }: Versioned<QuoteHookFields>) -> Response {
     let hook = QuoteHook {
-        url,
-        timeout_ms,
-        on_failure,
+        url: value.url,
+        timeout_ms: value.timeout_ms,
+        on_failure: value.on_failure,
         version,
     };
     with_etag(private(StatusCode::OK, &hook), version)
@@ -59,8 +55,8 @@ fn body(fields: QuoteHookFields, version: i64) -> Response {
 #[utoipa::path(get, path = "/admin/v1/quote-hook", extensions(("x-permission" = json!("api-keys"))),
     responses((status = 200, body = QuoteHook)))]
 pub(super) async fn show(State(app): State<Arc<App>>) -> Answer {
-    let (fields, version) = quote_hook::read(&app.sql).await.map_err(database_failed)?;
-    Ok(body(fields, version))
+    let stored = QUOTE_HOOK.read(&app.sql).await;
+    Ok(body(stored.map_err(database_failed)?))
 }
 
 fn patched(
@@ -117,17 +113,10 @@ pub(super) async fn change(
     headers: HeaderMap,
     StrictJson(patch): StrictJson<Value>,
 ) -> axum::response::Result<Response> {
-    let seen = expected_version(&headers)?;
-    let (before, version) = quote_hook::read(&app.sql).await.map_err(database_failed)?;
-    if version == seen {
-        let after = patched(&before, patch, app.allows_private_hook)?;
-        let saved = quote_hook::save(&app.sql, (&before, seen), &after).await;
-        if let Some(version) = saved.map_err(database_failed)? {
-            return Ok(body(after, version));
-        }
-    }
-    let conflict = quote_hook::conflict(&app.sql, seen).await;
-    Err(conflict.map_err(database_failed)?.into())
+    let changed = QUOTE_HOOK.change(&app.sql, &headers, |before| {
+        patched(before, patch, app.allows_private_hook)
+    });
+    Ok(body(changed.await?))
 }
 
 /// Replaces the secret of the quote hook. For a day, requests also carry the signature of the old one.

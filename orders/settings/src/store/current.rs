@@ -13,7 +13,7 @@ use tokio::sync::watch;
 
 use super::{MARK, SettingStore, names, return_days};
 use crate::{
-    checkout_settings::{self, CheckoutSettingsFields},
+    checkout_settings::{CHECKOUT_SETTINGS, CheckoutSettingsFields},
     local_rates::Tables,
     quote_hook::{self, HookEndpoint},
 };
@@ -131,7 +131,7 @@ impl CurrentSettings {
         Ok(Loaded {
             settings: self.store.load().await?,
             names: names::all(&self.store.sql).await?,
-            checkout: checkout_settings::read(&self.store.sql).await?.0,
+            checkout: CHECKOUT_SETTINGS.read(&self.store.sql).await?.value,
             return_days: return_days::all(&self.store.sql).await?,
             hook: quote_hook::endpoint(&self.store.sql).await?,
             local_rates: known.refreshed(&self.store.sql).await?,
