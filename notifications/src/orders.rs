@@ -8,6 +8,7 @@ use orders_api::{
     OrdersToTellRequest, PartForSeller, PaymentLinkNotice, PublicBusiness, SkuOnSale, SkusOnSale,
     StockRequest, VoidedPayment, paths,
 };
+use serde::de::DeserializeOwned;
 use storefront_service::background_context;
 use storefront_tls::{Peers, failover::Primary};
 use storefront_types::{OrderId, SellerId, Sku};
@@ -68,22 +69,17 @@ impl Orders {
         self.find(&path).await
     }
 
-    /// Returns the new IBANs of which their sellers have not heard. An older version knows none.
+    /// Returns the new IBANs of which their sellers have not heard.
     pub(crate) async fn bank_account_notices(&self) -> Result<Vec<BankAccountNotice>, String> {
-        Ok(self
-            .find(paths::BANK_ACCOUNT_NOTICES)
-            .await?
-            .unwrap_or_default())
+        self.read(paths::BANK_ACCOUNT_NOTICES).await
     }
 
-    /// An older version does not say.
     pub(crate) async fn business(&self) -> Result<PublicBusiness, String> {
-        Ok(self.find(paths::PUBLIC_BUSINESS).await?.unwrap_or_default())
+        self.read(paths::PUBLIC_BUSINESS).await
     }
 
-    /// An older version knows none.
     pub(crate) async fn voided_payments(&self) -> Result<Vec<VoidedPayment>, String> {
-        Ok(self.find(paths::VOIDED_PAYMENTS).await?.unwrap_or_default())
+        self.read(paths::VOIDED_PAYMENTS).await
     }
 
     pub(crate) async fn bank_account_told(&self, notice: Uuid) -> Result<(), String> {
@@ -95,7 +91,12 @@ impl Orders {
         }
     }
 
-    async fn find<T: serde::de::DeserializeOwned>(&self, path: &str) -> Result<Option<T>, String> {
+    async fn read<T: DeserializeOwned>(&self, path: &str) -> Result<T, String> {
+        let found = self.find(path).await?;
+        found.ok_or_else(|| format!("`orders` returned 404 for {path}"))
+    }
+
+    async fn find<T: DeserializeOwned>(&self, path: &str) -> Result<Option<T>, String> {
         let response = self
             .0
             .get(&background_context(), path)
@@ -110,7 +111,7 @@ impl Orders {
         }
     }
 
-    /// Returns `None` after any failure, and from an older version without this route.
+    /// Returns `None` after any failure.
     pub(crate) async fn orders(&self, request: &OrdersToTellRequest) -> Option<OrdersToTell> {
         let context = background_context();
         let response = self.0.post(&context, paths::ORDERS_TO_TELL, request).await;
@@ -121,22 +122,6 @@ impl Orders {
     /// Returns the merchant's terms and the information about withdrawal.
     pub(crate) async fn contract_texts(&self, language: &str) -> Result<Vec<ContractText>, String> {
         let path = paths::CONTRACT_TEXTS.replace("{language}", language);
-        let response = self
-            .0
-            .get(&background_context(), &path)
-            .await
-            .map_err(|error| error.to_string())?;
-        match response.status() {
-            // An older version has no such texts.
-            StatusCode::NOT_FOUND => Ok(Vec::new()),
-            status if status.is_success() => {
-                serde_json::from_slice::<ContractTexts>(response.body())
-                    .map(|found| found.texts)
-                    .map_err(|error| error.to_string())
-            }
-            status => Err(format!(
-                "`orders` returned {status} for the texts of the shop"
-            )),
-        }
+        Ok(self.read::<ContractTexts>(&path).await?.texts)
     }
 }

@@ -230,11 +230,8 @@ impl Sender<'_> {
             }
             Ok(answer) if is_batch => previews = answer.parse()?,
             Ok(answer) => previews.items.push(answer.parse()?),
-            // The colleague may not see amounts, or `orders` is older than the dashboard.
-            Err(Refused(
-                StatusCode::FORBIDDEN | StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED,
-                _,
-            )) => {
+            // The colleague may not see amounts.
+            Err(Refused(StatusCode::FORBIDDEN, _)) => {
                 let title = t!("preview-unknown");
                 let detail = t!("preview-unknown-detail");
                 return Ok(Some(Confirmation::new(title, detail, fingerprint)));

@@ -143,15 +143,12 @@ impl Sender<'_> {
         while let Some(path) = next {
             let page: BTreeMap<String, Imported> = self.read(&path).await?;
             let last = page.keys().next_back().filter(|_| page.len() == PAGE_SIZE);
-            // An earlier catalog returns everything at once, whatever the query says.
-            next = last
-                .map(|sku| {
-                    format!(
-                        "{first}&after={}",
-                        utf8_percent_encode(sku, NON_ALPHANUMERIC)
-                    )
-                })
-                .filter(|next| *next != path);
+            next = last.map(|sku| {
+                format!(
+                    "{first}&after={}",
+                    utf8_percent_encode(sku, NON_ALPHANUMERIC)
+                )
+            });
             file.add(page);
         }
         Ok(file)

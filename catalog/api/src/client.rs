@@ -10,7 +10,7 @@ use storefront_types::{CallContext, Problem, ProblemType, SellerId, Sku};
 use crate::{
     Branding, CatalogChange, FrontEndSettings, Goods, GoodsRequest, PriceQuotes, PricesRequest,
     ProductNames, SellerHold, SellerHoldReason, SellerNotice, SellerPause, SellerRecord,
-    SellerState, ShopProfile, paths,
+    ShopProfile, paths,
 };
 
 /// Longest wait for prices. Each catalog gets an equal share of it.
@@ -72,17 +72,8 @@ impl CatalogClient {
         self.get(context, paths::BRAND).await
     }
 
-    /// `None` from an older catalog, which lacks the route.
-    pub async fn front_end(
-        &self,
-        context: &CallContext,
-    ) -> Result<Option<FrontEndSettings>, ClientError> {
-        match self.get(context, paths::FRONT_END).await {
-            Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => {
-                Ok(None)
-            }
-            settings => settings.map(Some),
-        }
+    pub async fn front_end(&self, context: &CallContext) -> Result<FrontEndSettings, ClientError> {
+        self.get(context, paths::FRONT_END).await
     }
 
     /// Returns the file of an uploaded image, or `None` if `src` names none.
@@ -139,23 +130,8 @@ impl CatalogClient {
         let Some(seller) = seller else {
             return self.get(context, paths::SELLER_HOLDS).await;
         };
-        match self
-            .get(context, &format!("{}?seller={seller}", paths::SELLER_HOLDS))
-            .await
-        {
-            // An older catalog lacks the route, and knows only blocks.
-            Err(ClientError::Refused(problem)) if problem.kind() == Some(ProblemType::NotFound) => {
-                let record = self.seller(context, seller).await?;
-                let blocked = record.filter(|record| record.state == SellerState::Blocked);
-                let hold = blocked.map(|record| SellerHold {
-                    id: record.decision.map(|last| last.id).unwrap_or_default(),
-                    seller: record.id,
-                    reason: SellerHoldReason::Blocked,
-                });
-                Ok(hold.into_iter().collect())
-            }
-            holds => holds,
-        }
+        let path = format!("{}?seller={seller}", paths::SELLER_HOLDS);
+        self.get(context, &path).await
     }
 
     /// Returns whether the shop has blocked a seller, and not lifted the block.

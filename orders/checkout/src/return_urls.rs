@@ -106,10 +106,7 @@ impl ReturnOrigins {
         if known.until <= Instant::now() {
             let pause = match self.catalog.front_end(context).await {
                 Ok(settings) => {
-                    // An older catalog of another region cannot tell.
-                    known.settings = settings
-                        .or(known.settings.take())
-                        .or(Some(FrontEndSettings::default()));
+                    known.settings = Some(settings);
                     CACHE_TTL
                 }
                 Err(error) => {
