@@ -29,7 +29,7 @@ pub(crate) const TIMEOUT: Duration = Duration::from_secs(5);
 const ORDERS: &str = "orders";
 const NOTIFICATIONS: &str = "notifications";
 const CATALOG: &str = "catalog";
-/// The orders with one of the addresses. Older services never take this task.
+/// The orders with one of the addresses.
 const ORDERS_BY_CONTACT: &str = "orders-by-contact";
 
 /// A service that still has data of an erased person.

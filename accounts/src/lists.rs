@@ -97,7 +97,7 @@ fn check(book: &mut AddressBook, known: &[Address]) -> Result<(), ProblemRespons
         return Err(invalid("items", "an address book has at most 20 addresses"));
     }
     for (nth, address) in book.items.iter_mut().enumerate() {
-        // An address of an earlier release stays, so that a shopper can add another one to it.
+        // A stored address stays even if it is invalid, so that a shopper can add another one.
         if known.contains(address) {
             continue;
         }

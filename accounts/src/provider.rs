@@ -139,7 +139,7 @@ pub(crate) struct Attempt {
     pub(crate) provider: String,
     nonce: Nonce,
     verifier: PkceCodeVerifier,
-    /// An instance with another URL of the shop may finish the sign-in. Released versions store none.
+    /// An instance with another URL of the shop may finish the sign-in. Absent in older rows.
     #[serde(default)]
     redirect: Option<RedirectUrl>,
 }

@@ -37,6 +37,7 @@ mod label;
 mod labels;
 mod language;
 mod ledger;
+mod legacy;
 mod messages;
 mod names;
 mod newsletter;

@@ -18,7 +18,7 @@ use storefront_types::CallContext;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::task::spawn_blocking;
 
-use crate::{config::Config, jobs::JobSources};
+use crate::{config::Config, jobs::JobSources, legacy};
 
 /// Limit for the metrics of an edge.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -173,11 +173,10 @@ fn latest(folder: &Path) -> Vec<Drill> {
     runs.sort_unstable_by_key(|(at, _)| Reverse(*at));
     let read = |(_, run): (_, PathBuf)| {
         let drill: Drill = serde_json::from_slice(&fs::read(run.join("run.json")).ok()?).ok()?;
-        // The files of earlier releases have a zero for what they did not check.
         let is_proof = |of: &Check| of.check == "no_lost_ack" && of.outcome == "pass";
         let has_lost_none = drill.checks.iter().any(is_proof);
         Some(Drill {
-            rpo_ops: drill.rpo_ops.filter(|lost| *lost > 0 || has_lost_none),
+            rpo_ops: legacy::lost_orders(drill.rpo_ops, has_lost_none),
             folder: run.file_name()?.to_str()?.to_owned(),
             ..drill
         })

@@ -83,7 +83,6 @@ fn opt_in(event: &Event, now: OffsetDateTime) -> Option<EventMessage> {
         kind: CHECKOUT_OPT_IN,
         may_have_contact: true,
         may_have_browsers: false,
-        // With `order_id`, older services would take it for a message from staff.
         data: serde_json::json!({"order": order}),
         expires_at,
     })

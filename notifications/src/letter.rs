@@ -158,7 +158,7 @@ fn digital_items(order: &Order, parcel: &Parcel) -> Vec<DigitalItem> {
     items.collect()
 }
 
-/// `None` if an earlier release has decided the refund.
+/// `None` for a refund whose history entry has no breakdown.
 fn breakdown_of(detail: &OrderDetail, facts: &Facts) -> Option<RefundBreakdown> {
     let mut history = detail.history.iter();
     let entry = history.find(|entry| Some(entry.version) == facts.version)?;

@@ -41,8 +41,7 @@ impl Target {
         }
     }
 
-    /// Reads what [`Self::as_str`] wrote, perhaps in an earlier release with other rules, or what
-    /// staff typed.
+    /// Reads what [`Self::as_str`] wrote, even if [`Self::parse`] refuses it, or what staff typed.
     pub(crate) fn stored(text: &str) -> Option<Self> {
         let owned = text.to_owned();
         if is_email(text) {

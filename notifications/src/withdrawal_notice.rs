@@ -11,8 +11,8 @@ use crate::{events::MESSAGE_TTL, kind::WITHDRAWAL_NOTICE, queue::EventMessage, t
 
 /// The same message for each attempt and each copy of the confirmation.
 pub(crate) fn message(order: OrderId, withdrawal: &Withdrawal, texts: &Texts) -> EventMessage {
-    // An earlier release sends the `text` of a kind that it does not know. With the number of the
-    // withdrawal in the data, it would send it to the withdrawal's contact.
+    // Staff see the `text` among the order's messages. With the number of the withdrawal in the data,
+    // the message would go to the withdrawal's contact.
     let text = texts.get("withdrawal-notice-lead", &[]);
     EventMessage {
         event_id: format!("{order}:withdrawal-{}", withdrawal.number),

@@ -56,7 +56,7 @@ pub struct Handed {
     pub codes: Vec<String>,
 }
 
-/// Edges of an older version read the sessions of a newer one, so each field has a default.
+/// Edges share the stored sessions, and a stored one can lack any field.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Session {

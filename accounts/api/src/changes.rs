@@ -12,7 +12,7 @@ pub trait ListChange: Serialize + DeserializeOwned {
     /// `POST` the change here. The response is the list.
     const PATH: &str;
 
-    /// `GET` and `PUT` the whole list here. Released versions have only these.
+    /// `GET` and `PUT` the whole list here.
     const LIST_PATH: &str;
 
     fn apply(&self, list: &mut Self::List);

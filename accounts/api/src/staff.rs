@@ -49,7 +49,7 @@ pub struct StaffToken {
     pub own_role: Option<String>,
     #[schema(value_type = Vec<String>)]
     pub permissions: BTreeSet<Permission>,
-    /// The token also has these. Older dashboards cannot read their names in `permissions`.
+    /// The token also has these. Ignore the names that you do not know.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub more_permissions: BTreeSet<String>,
     /// The token reaches only the objects of this seller.

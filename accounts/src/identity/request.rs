@@ -51,7 +51,7 @@ impl Accounts {
 
     pub(super) fn asker(&self, headers: &HeaderMap) -> Asker {
         let claims = self.claims(headers);
-        // After a registration, older edges name the client `registration NAME`.
+        // After a registration, an edge names the client `registration NAME`.
         let client = text(headers, CLIENT_HEADER).split(' ').next_back();
         Asker {
             session: claims.map(|claims| claims.sid),

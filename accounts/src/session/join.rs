@@ -23,7 +23,7 @@ impl Accounts {
         session_token: &str,
         address: &str,
     ) -> Option<HeaderValue> {
-        // A released edge would pass the result on to the browser.
+        // Only an edge that asks for the result keeps it from the browser.
         headers.get(PREPARED_JOIN_HEADER)?;
         let join = JoinRequest {
             guest_token: bearer(headers)?.to_owned(),

@@ -182,7 +182,7 @@ impl Accounts {
         let mut contacts = Vec::new();
         for contact in unclaimed {
             let imported = self.imported_orders(context, vec![contact.clone()], 1);
-            // Orders of earlier releases may have contacts that no other service accepts.
+            // Stored orders may have contacts that no other service accepts.
             if imported.await?.is_empty() && normal_form(&contact).is_ok() {
                 contacts.push(contact);
             }

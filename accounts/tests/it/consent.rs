@@ -36,10 +36,10 @@ async fn a_profile_reads_and_writes_the_list() {
     assert_eq!(renamed["wants_news"], false);
     assert_eq!(listed(&running).await, json!([]));
 
-    // An earlier release writes only the column.
+    // A write of only the column also reaches the list.
     let mut sql = running.sql().await;
-    let released = "update account set wants_news = true";
-    sql.execute(released).await.unwrap();
+    let update = "update account set wants_news = true";
+    sql.execute(update).await.unwrap();
     assert_eq!(ada.read("/v1/me").await["wants_news"], true);
     assert_eq!(listed(&running).await, json!([ADA]));
 }

@@ -41,7 +41,7 @@ async fn an_unverified_phone_number_and_its_account_are_erased_apart() {
     }
     bo.get("/v1/me").await.expect(401);
 
-    // An earlier release would take such a task for one of `notifications`, so it is never due for it.
+    // Such a task has its time in another column than `next_at`.
     let tasks = "select array_to_string(addresses, ' ') from erasure
         where service = 'orders-by-contact' and next_at = 'infinity' order by requested_at";
     assert_eq!(column(&mut sql, tasks).await, [PHONE, "bo@example.org"]);

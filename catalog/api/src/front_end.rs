@@ -6,8 +6,8 @@ use url::{Host, Url};
 /// A DNS name has 253 bytes.
 const MAX_HOST_BYTES: usize = 253;
 
-/// `GET /internal/v1/front-end`. Released versions refuse a [`crate::ShopProfile`] with unknown
-/// fields, so this is a setting of its own.
+/// `GET /internal/v1/front-end`. It is a setting of its own, because [`crate::ShopProfile`] is
+/// public.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 #[non_exhaustive]

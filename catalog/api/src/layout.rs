@@ -116,7 +116,7 @@ impl HomeBlock {
 }
 
 /// What a [`ShopProfile`] cannot hold of a [`Layout`]. Its `menu` and `blocks` keep the rest, so
-/// released versions and clients still read and change that.
+/// clients of the profile read and change that too.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct StoredLayout {

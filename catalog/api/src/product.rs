@@ -362,7 +362,6 @@ pub struct PriceQuote {
     /// The same price in other currencies.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_prices: Vec<Money>,
-    /// Instances of an older version do not send them.
     #[serde(default)]
     #[schema(required = true)]
     pub attributes: PricingAttributes,

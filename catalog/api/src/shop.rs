@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 
 use crate::block::Block;
 
-/// The name of a shop that has none yet, not even by `SHOP_NAME`. The released APIs promise it.
+/// The name of a shop that has none yet, not even by `SHOP_NAME`. The API promises it.
 pub const UNNAMED: &str = "Common Goods";
 
 /// Texts by language, such as `{"en": "Gifts", "de": "Geschenke"}`. A missing language uses the

@@ -443,7 +443,7 @@ mod tests {
             "variants"
         );
     }
-    /// Earlier versions imported prices in several currencies.
+
     #[test]
     fn a_stored_product_with_two_currencies_can_be_edited() {
         let mut mixed = lamp();

@@ -22,7 +22,7 @@ pub enum ConsentSource {
     Account,
     /// A customer file.
     Import,
-    /// `wants_news` of an account, from a release that stored neither source nor date.
+    /// `wants_news` of an account, whose source and date are unknown.
     Legacy,
 }
 

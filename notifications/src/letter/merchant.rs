@@ -11,7 +11,7 @@ use crate::{
     texts::{Texts, texts},
 };
 
-/// With a field `order_id`, older services would send the message to the customer.
+/// The data of a queued message to the merchant.
 #[derive(Debug, Serialize, Deserialize)]
 pub(crate) struct MerchantFacts {
     pub(crate) order: OrderId,

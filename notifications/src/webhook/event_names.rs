@@ -31,7 +31,7 @@ fn short(name: &str) -> &str {
 }
 
 /// Returns the event for a name, also without its first and last part. `stored` are those that the
-/// webhook has already: earlier versions accepted every text.
+/// webhook has already, which can be any text.
 pub(super) fn checked(name: &str, stored: &[String]) -> Result<String, String> {
     if stored.iter().any(|known| known == name) {
         return Ok(name.to_owned());

@@ -227,7 +227,7 @@ async fn an_upgrade_releases_addresses_that_the_first_version_blocked() {
         block.execute(&mut sql).await.unwrap();
     }
     let _service = running.notifications("eu").await;
-    // An instance of the first version still runs during the upgrade.
+    // Such a row can also be younger than the migration.
     let late = sqlx::query(block).bind("bob@example.org").bind("bounced");
     late.execute(&mut sql).await.unwrap();
     for address in [ADA, "bob@example.org", "eve@example.org"] {

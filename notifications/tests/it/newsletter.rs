@@ -214,7 +214,7 @@ async fn an_import_never_overrides_an_unsubscribe_or_an_erasure() {
     shop.request(Method::POST, unsubscribe).await.expect(200);
     let erased = json!({"items": [{"email": all[1]}]});
     shop.post(paths::ERASURES, erased).await.expect(204);
-    // This is all that an earlier release writes for an unsubscribe.
+    // In older rows, `ended_at` is the only trace of an unsubscribe.
     let mut sql = running.sql().await;
     let ended =
         "update newsletter set ended_at = now() - interval '31 days' where address like 'cy@%'";

@@ -257,7 +257,7 @@ async fn a_webhook_cannot_reach_the_private_network() {
             .contains("localhost has no public address"),
         "{attempt}"
     );
-    // Earlier versions accepted every name.
+    // A stored webhook can have any name.
     sqlx::query("update webhook set events = '{order.payed}'")
         .execute(&mut running.sql().await)
         .await

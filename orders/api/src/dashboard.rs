@@ -98,7 +98,6 @@ pub struct SalesOfHour {
     pub orders: u64,
     /// Minus the refunds of this time, so it can be negative.
     pub total: Money,
-    /// Instances of an older version do not send it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refunds: Option<Money>,
 }

@@ -169,7 +169,7 @@ pub struct CheckoutQuote {
 pub struct QuoteResponse {
     #[serde(flatten)]
     pub quote: CheckoutQuote,
-    /// The discount codes of the priced cart. Instances of an older version do not send it.
+    /// The discount codes of the priced cart.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub codes: Option<Vec<String>>,
     /// The other `ways_to_pay` with which this cart costs the same.

@@ -463,7 +463,7 @@ impl Documents {
         }
     }
 
-    /// The language of the purchase. Orders of former versions have that of their market.
+    /// The language of the purchase. An order without one has that of its market.
     pub async fn language(&self, order: &OrderAggregate) -> String {
         if let Some(language) = &order.priced.language {
             return language.clone();

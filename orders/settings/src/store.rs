@@ -208,7 +208,7 @@ impl SettingStore {
         if let Some(full) = self.full(kind, id, value).await? {
             return Ok(full);
         }
-        // A released shop may have two codes that are the same today. Both can still be edited.
+        // Two stored codes may be equal after folding. Both can still be edited.
         if old.get("code") != value.get("code") && self.has_code(id, value).await? {
             return Ok(Changed::Taken("code"));
         }

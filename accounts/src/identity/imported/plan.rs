@@ -87,7 +87,7 @@ impl Account {
         all.filter(|one| one.contains('@') == is_email).collect()
     }
 
-    /// Earlier releases kept no fingerprints, but all values of an unused account are imported.
+    /// Older rows have no fingerprints, but all values of an unused account are imported.
     fn written(&self) -> Option<Written> {
         let first = |is_email| fingerprint(self.contacts_with(is_email).first()?);
         self.imported.or_else(|| {

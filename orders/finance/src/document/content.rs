@@ -110,7 +110,7 @@ pub(crate) struct Seller {
 }
 
 impl Seller {
-    /// The text that former versions show.
+    /// The text of the column `seller`.
     pub(super) fn in_lines(&self) -> String {
         format!("{}\n{}", self.name, self.address)
     }

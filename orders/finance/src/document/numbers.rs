@@ -228,7 +228,7 @@ pub(super) async fn of_period(
 
 /// Gives the next numbers to documents that have waited for more than a day, in the order of payments
 /// and refunds. They get their content later, because it needs several queries for each order, and
-/// new invoices would wait for hours after an upgrade. Returns the number of documents.
+/// new invoices would wait for hours behind a large backlog. Returns the number of documents.
 pub(super) async fn number_old(sql: &Connections, seller: &str) -> Result<i64, DatabaseError> {
     within(async {
         let waits = sqlx::query_scalar::<_, bool>(

@@ -20,7 +20,7 @@ pub(crate) struct DecidedRefund {
 pub(crate) struct OrderWithRefunds {
     #[serde(flatten)]
     pub(crate) order: Order,
-    /// The oldest first. Refunds that an older version made have none.
+    /// The oldest first. Older refunds may have none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) refund_breakdowns: Vec<DecidedRefund>,
     /// The gift cards that refunds have issued, the oldest first.
@@ -36,7 +36,7 @@ pub(crate) struct OrderWithRefunds {
 pub(crate) struct TrackedOrderWithRefunds {
     #[serde(flatten)]
     pub(crate) tracked: TrackedOrder,
-    /// Only with `order`. The oldest first. Refunds that an older version made have none.
+    /// Only with `order`. The oldest first. Older refunds may have none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) refund_breakdowns: Vec<DecidedRefund>,
     /// The gift cards that refunds have issued, the oldest first.

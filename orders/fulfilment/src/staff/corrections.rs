@@ -58,7 +58,7 @@ impl App {
         if !(keeps_postcode && keeps_region) {
             self.checkouts.check_address(address).await?;
         }
-        // An earlier release accepted it. The parcel still goes where the shopper meant it to.
+        // A stored address can be invalid. After its repair, the parcel goes where the shopper meant it to.
         let is_repair = !old.place_mistakes().is_empty()
             && address.place_mistakes().is_empty()
             && old.country == address.country
@@ -241,7 +241,7 @@ pub(crate) async fn change(
             check_may_set_contact(found.priced.has_digital_goods() || found.has_store_credit())?;
         }
         let (contact, address) = if after.delivery_address == before.delivery_address {
-            // An address of an earlier release may have a region that is a question today.
+            // A stored address may have a region that the check would question.
             let country = before.delivery_address.country.parse().ok();
             let contact = after.contact.map(|given| checked_contact(given, country));
             (contact.transpose()?, before.delivery_address)

@@ -16,7 +16,6 @@ use utoipa::{IntoParams, ToSchema};
 
 use crate::{app::App, redaction::for_staff};
 
-/// `ProblemType` is released, and so gets no variant.
 const CURSOR_EXPIRED: &str = "https://storefront.example/problems/cursor-expired";
 
 #[derive(Debug, Deserialize, IntoParams)]

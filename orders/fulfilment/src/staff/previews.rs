@@ -1,7 +1,5 @@
 //! Staff see what a cancellation, a return or a refund would give back. Each route takes the body of
 //! its command, and changes nothing.
-//!
-//! They are routes of their own, because an older version would ignore a parameter and refund.
 
 use std::sync::Arc;
 

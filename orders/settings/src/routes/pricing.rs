@@ -42,7 +42,7 @@ struct ListQuery {
     cursor: Option<String>,
 }
 
-/// Released programs may send other fields.
+/// Other parameters are ignored.
 #[derive(Debug, Deserialize)]
 struct ShowQuery {
     /// Whether to add what [`with_warnings`] finds.
@@ -111,8 +111,7 @@ async fn show(
     Ok(object(StatusCode::OK, value, stored.version))
 }
 
-/// The id of an object without one. It follows from the name, because older versions and
-/// themes show it as words.
+/// The id of an object without one. It follows from the name, because themes can show it as words.
 fn new_id(document: &Value) -> String {
     let name = document["name"].as_str().and_then(code::short);
     name.filter(|id| Id::try_from(id.clone()).is_ok())

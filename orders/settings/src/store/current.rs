@@ -27,10 +27,10 @@ const FIRST_LOAD_TIMEOUT: Duration = Duration::from_secs(2);
 /// A copy in Redis, for an instance that starts while PostgreSQL is unavailable.
 const COPY: &str = "price-settings";
 
-/// Older versions read [`COPY`], and refuse names in it.
+/// Not every reader of [`COPY`] accepts names in it.
 const COPY_OF_NAMES: &str = "price-setting-names";
 
-/// Older versions do not write these.
+/// A copy can lack these.
 const COPY_OF_HOOK: &str = "price-setting-hook";
 const COPY_OF_CHECKOUT: &str = "price-setting-checkout";
 const COPY_OF_LOCAL_RATES: &str = "price-setting-local-rates";

@@ -1,5 +1,5 @@
-//! The names of discounts and shipping methods. They have tables of their own, because older
-//! versions read all rows of `setting`, and refuse fields that they do not know.
+//! The names of discounts and shipping methods. They have tables of their own, because not every
+//! reader of `setting` accepts them.
 
 use std::collections::HashMap;
 

@@ -1,5 +1,5 @@
-//! The field `return_days` of a market. It has a table of its own, because older versions refuse
-//! fields that they do not know.
+//! The field `return_days` of a market. It has a table of its own, because not every reader of
+//! `setting` accepts it.
 
 use std::collections::HashMap;
 
