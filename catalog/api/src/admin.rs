@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use storefront_types::{Currency, Money, ProductId, SellerId, Sku, enum_names};
+use storefront_types::{Currency, Money, OwnFields, ProductId, SellerId, Sku, enum_names};
 use time::OffsetDateTime;
 use utoipa::{
     PartialSchema, ToSchema,
@@ -52,6 +52,15 @@ pub struct ProductFields {
     /// HTML. The catalog removes scripts and other active content.
     #[schema(max_length = 100_000)]
     pub description: String,
+    /// The title of the page for search engines. By default, the product's title.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 500)]
+    pub seo_title: Option<String>,
+    /// The description for search engines. By default, title, price and the beginning of the
+    /// description.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(max_length = 1_000)]
+    pub seo_description: Option<String>,
     #[schema(min_length = 1, max_length = 500)]
     pub vendor: Option<String>,
     /// Path of category names from the root, such as `Home > Lighting`.
@@ -105,6 +114,8 @@ impl Default for ProductFields {
             handle: String::new(),
             title: String::new(),
             description: String::new(),
+            seo_title: None,
+            seo_description: None,
             vendor: None,
             category: None,
             tags: Vec::new(),
@@ -242,19 +253,23 @@ pub struct AdminProduct {
     pub revision: Revision,
     #[serde(flatten)]
     pub fields: ProductFields,
+    #[serde(flatten)]
+    pub own_fields: OwnFields,
 }
 
-/// One object with the properties of both. A derived schema would be an `allOf`, in which
+/// One object with the properties of all parts. A derived schema would be an `allOf`, in which
 /// `ProductFields` forbids the other properties.
 impl PartialSchema for AdminProduct {
     fn schema() -> RefOr<Schema> {
-        let (RefOr::T(Schema::Object(mut product)), RefOr::T(Schema::Object(revision))) =
-            (ProductFields::schema(), Revision::schema())
-        else {
+        let RefOr::T(Schema::Object(mut product)) = ProductFields::schema() else {
             return RefOr::default();
         };
-        product.properties.extend(revision.properties);
-        product.required.extend(revision.required);
+        for part in [Revision::schema(), OwnFields::schema()] {
+            if let RefOr::T(Schema::Object(part)) = part {
+                product.properties.extend(part.properties);
+                product.required.extend(part.required);
+            }
+        }
         product.description = Some("A product as staff edit it.".to_owned());
         product.additional_properties = None;
         RefOr::T(product.into())

@@ -23,8 +23,7 @@ use storefront_types::{OwnFields, Problem, ProblemType, ProductId, SellerId};
 use crate::{
     categories,
     fields::fields,
-    own_fields::{self, WithOwnFields, parse_with_own_fields},
-    seo::Seo,
+    own_fields::{self, parse_with_own_fields},
 };
 
 pub(crate) fn product_id(text: &str) -> Result<ProductId, ProblemResponse> {
@@ -170,7 +169,7 @@ pub(crate) async fn published(
 
 /// The fields of a product as JSON.
 pub(crate) fn content(saved: &Saved) -> Result<Value, ProblemResponse> {
-    let fields = Seo::of(&saved.record).beside(fields(saved.record.clone()));
+    let fields = fields(saved.record.clone());
     let mut content = serde_json::to_value(fields).map_err(|_| ProblemType::Internal)?;
     own_fields::add_to(&mut content, &saved.own_fields);
     Ok(content)
@@ -236,13 +235,10 @@ pub(crate) fn not_written(error: sqlx::Error) -> ProblemResponse {
 
 pub(crate) fn answer(status: StatusCode, saved: Saved) -> Response {
     let version = saved.revision.version;
-    let product = Seo::of(&saved.record).beside(AdminProduct {
+    let product = AdminProduct {
         revision: saved.revision,
         fields: fields(saved.record),
-    });
-    let product = WithOwnFields {
-        fields: product,
-        own: saved.own_fields,
+        own_fields: saved.own_fields,
     };
     with_etag(private(status, &product), version)
 }

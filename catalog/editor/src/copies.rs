@@ -38,6 +38,8 @@ pub(crate) async fn copy(
     let original = find(&mut sql, &staff.scope(), product_id(&id)?).await?;
     let mut copy = fields(original.record);
     copy.state = ProductState::Draft;
+    copy.seo_title = None;
+    copy.seo_description = None;
     let variants = copy.variants.into_iter().map(|(sku, variant)| {
         let own = SellerId::split_sku(&sku).map_or(sku.as_str(), |(_, own)| own);
         (own.to_owned(), variant)

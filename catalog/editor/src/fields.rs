@@ -16,8 +16,6 @@ use storefront_service::parse_object;
 use storefront_types::{FieldError, Message, Problem, Sku};
 use texts::clean;
 
-use crate::seo::Seo;
-
 /// Every wrong field, with its first reason.
 struct FieldErrors(Vec<FieldError>);
 
@@ -33,10 +31,9 @@ impl FieldErrors {
 /// Parses a whole product. The problem names every wrong field. `before`: the product that it
 /// replaces.
 pub(crate) fn parse_product(
-    mut document: Value,
+    document: Value,
     before: Option<&ProductRecord>,
 ) -> Result<ProductRecord, Problem> {
-    let (seo, wrong_seo) = Seo::take(&mut document);
     let (fields, wrong) = parse_object::<ProductFields>(document);
     let mut wrong = FieldErrors(wrong);
     let product = fields.map(|mut fields| {
@@ -44,8 +41,6 @@ pub(crate) fn parse_product(
         clean_descriptions(&mut fields, before, &mut wrong);
         product(fields, &mut wrong)
     });
-    wrong.0.extend(wrong_seo);
-    let product = product.map(|product| seo.add_to(product));
     if let Some(product) = &product {
         if before.is_some_and(|before| before.owner != product.owner) {
             let reason = "a product cannot change its seller; copy it to the other one";
@@ -173,6 +168,11 @@ fn clean_descriptions(
     }
 }
 
+/// An empty text is a missing one.
+fn optional_line(text: Option<&str>) -> Option<String> {
+    text.map(clean::line).filter(|text| !text.is_empty())
+}
+
 fn product(mut fields: ProductFields, wrong: &mut FieldErrors) -> ProductRecord {
     clean_names(&mut fields);
     if fields.handle.is_empty() {
@@ -197,8 +197,8 @@ fn product(mut fields: ProductFields, wrong: &mut FieldErrors) -> ProductRecord 
         former_handles: Vec::new(),
         title: fields.title,
         description: fields.description,
-        seo_title: None,
-        seo_description: None,
+        seo_title: optional_line(fields.seo_title.as_deref()),
+        seo_description: optional_line(fields.seo_description.as_deref()),
         vendor: fields.vendor,
         category: fields.category,
         tags: fields.tags,
@@ -314,6 +314,8 @@ pub(crate) fn fields(record: ProductRecord) -> ProductFields {
         handle: record.handle,
         title: record.title,
         description: record.description,
+        seo_title: record.seo_title,
+        seo_description: record.seo_description,
         vendor: record.vendor,
         category: record.category,
         tags: record.tags,

@@ -15,7 +15,6 @@ mod own_fields;
 mod pages;
 mod redirects;
 mod routes;
-mod seo;
 mod shop;
 mod supply;
 mod theme;

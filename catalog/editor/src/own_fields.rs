@@ -1,5 +1,4 @@
-//! `external_id` and `metadata` of a product. They stand beside `ProductFields`, which refuses unknown
-//! fields.
+//! `external_id` and `metadata` of a product. They are stored apart from its record.
 
 use catalog_api::AdminListItem;
 use catalog_products::{own_fields, record::ProductRecord, response::database_error};
@@ -19,15 +18,6 @@ pub(crate) struct ListedProduct {
     product: AdminListItem,
     #[serde(flatten)]
     own: OwnFields,
-}
-
-/// Some fields of a product, with those of integrations.
-#[derive(Serialize)]
-pub(crate) struct WithOwnFields<T> {
-    #[serde(flatten)]
-    pub(crate) fields: T,
-    #[serde(flatten)]
-    pub(crate) own: OwnFields,
 }
 
 /// Like [`parse_product`], for a document that can have own fields.

@@ -43,9 +43,7 @@ use crate::{
     },
     collections, copies, front_end, layout, names,
     own_fields::{self, ListedProduct, parse_with_own_fields},
-    pages, redirects,
-    seo::Seo,
-    shop, theme, variants,
+    pages, redirects, shop, theme, variants,
 };
 
 /// A product with 2,048 variants has 400 KB.
@@ -127,8 +125,7 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
         .routes(routes!(theme::show_theme, theme::change_theme))
         .routes(routes!(copies::copy))
         .routes(routes!(audit_log));
-    document::<Seo>(routes.get_openapi_mut());
-    document::<OwnFields>(routes.get_openapi_mut());
+    document_own_fields(routes.get_openapi_mut());
     front_end::document(routes.get_openapi_mut());
     routes
 }
@@ -305,15 +302,13 @@ async fn audit_log(
     Ok(private(StatusCode::OK, &page))
 }
 
-/// Adds the fields of `T` to the schemas of a product in requests and in responses.
-fn document<T: PartialSchema>(api: &mut OpenApi) {
-    let (RefOr::T(Schema::Object(more)), Some(components)) = (T::schema(), &mut api.components)
-    else {
-        return;
-    };
-    for name in ["ProductFields", "AdminProduct"] {
-        if let Some(RefOr::T(Schema::Object(product))) = components.schemas.get_mut(name) {
-            product.properties.extend(more.properties.clone());
-        }
+/// Adds the fields of integrations to the schema of a product in requests.
+fn document_own_fields(api: &mut OpenApi) {
+    let schemas = api.components.as_mut().map(|all| &mut all.schemas);
+    let product = schemas.and_then(|schemas| schemas.get_mut("ProductFields"));
+    if let Some(RefOr::T(Schema::Object(product))) = product
+        && let RefOr::T(Schema::Object(own)) = OwnFields::schema()
+    {
+        product.properties.extend(own.properties);
     }
 }
