@@ -39,6 +39,7 @@ use storefront_service::{
 use storefront_types::{OrderId, SellerId};
 use time::OffsetDateTime;
 
+use crate::upgrade::step_1_invoice_numbers::number_old;
 use content::{Issuer, OnBehalf, Timing};
 use numbers::{Due, Ready};
 use particulars::Particulars;
@@ -255,7 +256,7 @@ impl Documents {
     async fn pass(&self) -> Result<Progress, DatabaseError> {
         let due = numbers::next(&self.sql).await?;
         if due.first().is_some_and(Due::is_old) {
-            let old = numbers::number_old(&self.sql, &self.seller().await.in_lines()).await;
+            let old = number_old(&self.sql, &self.seller().await.in_lines()).await;
             // After a failure, `issue_all` numbers them, but more slowly.
             if skip_failed("old invoices", old).unwrap_or(0) > 0 {
                 return Ok(Progress::More);

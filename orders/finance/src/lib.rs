@@ -6,6 +6,7 @@ mod document;
 mod jobs;
 mod ledger;
 mod routes;
+mod upgrade;
 
 pub use accounting::Sales;
 pub use app::App;
