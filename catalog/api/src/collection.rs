@@ -9,7 +9,6 @@ use crate::shop::Texts;
 
 /// A list of products with a page of its own.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Collection {
     /// The handle. The page is `/collections/ID`.
     pub id: String,

@@ -10,7 +10,6 @@ const MAX_HOST_BYTES: usize = 253;
 /// public.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct FrontEndSettings {
     /// Their pages may call the API, and a payment may return to them.
     pub front_end_origins: Vec<String>,

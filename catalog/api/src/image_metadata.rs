@@ -8,7 +8,6 @@ pub const IMAGE_SIZES: [u32; 3] = [320, 800, 1600];
 
 /// `GET /internal/v1/images/{name}`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct ImageMetadata {
     pub width: u32,
     pub height: u32,

@@ -12,7 +12,6 @@ use crate::{
 
 /// `GET /v1/layout`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Layout {
     /// If it is empty, pages list the top-level categories.
     pub header: Vec<MenuItem>,
@@ -23,7 +22,6 @@ pub struct Layout {
 /// A link, or a group of links.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct MenuItem {
     pub title: BTreeMap<String, String>,
     /// A path of the shop, or an `https://` URL. A group needs none.
@@ -35,7 +33,6 @@ pub struct MenuItem {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct HomeBlock {
     pub kind: HomeBlockKind,
     #[serde(default)]

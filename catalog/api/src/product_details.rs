@@ -10,7 +10,6 @@ use crate::Product;
 
 /// `GET /v1/products/{id or handle}`.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ProductDetails {
     #[serde(flatten)]
     pub product: Product,
@@ -26,7 +25,6 @@ impl ProductDetails {
 
 /// What only the page of a product needs.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct PageDetails {
     /// The title for search engines. Missing in a language with a title of its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -9,7 +9,6 @@ pub const MAX_REDIRECT_HOPS: usize = 10;
 
 /// Leads from a URL without a page to a page of the shop.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Redirect {
     pub id: Uuid,
     /// A path in lower case, without percent-encoding and without a slash at its end. It can have a

@@ -53,7 +53,6 @@ impl Supply {
 /// Tells `orders` the kind of goods that a SKU is on sale as, so that it ends the stock of other kinds.
 /// The answer is `204`, or `202` while the catalog has to repeat it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct KindChange {
     pub sku: Sku,
     /// `counted` stands for all goods that are not digital.

@@ -8,7 +8,6 @@ use crate::shop::Texts;
 /// The look of the storefront, and the home page's texts for search engines.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct ThemeSettings {
     pub image_ratio: ImageRatio,
     pub color_scheme: ColorScheme,

@@ -79,11 +79,12 @@ fn parse(document: Value) -> Result<ThemeSettings, Problem> {
         texts.retain(|_, text| !text.is_empty());
         texts
     };
-    let mut theme = ThemeSettings::default();
-    theme.image_ratio = image_ratio;
-    theme.color_scheme = color_scheme;
-    theme.seo_title = lines("seo_title", seo_title, MAX_TEXT);
-    theme.seo_description = lines("seo_description", seo_description, MAX_SEO_DESCRIPTION);
+    let theme = ThemeSettings {
+        image_ratio,
+        color_scheme,
+        seo_title: lines("seo_title", seo_title, MAX_TEXT),
+        seo_description: lines("seo_description", seo_description, MAX_SEO_DESCRIPTION),
+    };
     match wrong.is_empty() {
         true => Ok(theme),
         false => Err(Problem::invalid_fields(wrong)),

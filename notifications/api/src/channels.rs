@@ -5,7 +5,6 @@ use utoipa::ToSchema;
 
 /// The channels besides e-mail, which every shop has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct Channels {
     pub has_sms: bool,
 }

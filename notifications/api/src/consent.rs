@@ -37,7 +37,6 @@ enum_names!(
 
 /// A consent that was given or withdrawn.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ConsentChange {
     pub address: String,
     pub language: String,

@@ -12,7 +12,6 @@ pub const NO_PAYMENT_METHOD: &str = "no_payment_method";
 
 /// The body of `POST /internal/v1/checkout-options`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct CheckoutOptionsRequest {
     pub currency: Currency,
     /// The goods of the cart.
@@ -27,7 +26,6 @@ impl CheckoutOptionsRequest {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
-#[non_exhaustive]
 pub struct CheckoutOptions {
     /// The shop takes no orders in this currency, because it has no payment method.
     pub is_closed: bool,

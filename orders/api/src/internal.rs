@@ -122,7 +122,6 @@ pub struct EraseRequest {
 /// Names the orders of a person: those of the shopper, and those with one of the contacts. The caller
 /// vouches that these are the person's.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PersonalDataRequest {
     pub shopper_id: ShopperId,
     /// E-mail addresses and phone numbers in their normal form.
@@ -148,7 +147,6 @@ impl PersonalDataRequest {
 
 /// The contacts in the orders of a guest.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct GuestContacts {
     /// Those that no order of another shopper has.
     pub unshared: Vec<String>,

@@ -15,7 +15,6 @@ pub const MAX_LABEL_ORDERS: usize = 100;
 /// `POST /admin/v1/shipping-labels/preview`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
-#[non_exhaustive]
 pub struct LabelsRequest {
     /// Ids or order numbers.
     #[schema(min_items = 1, max_items = 100)]
@@ -35,7 +34,6 @@ impl LabelsRequest {
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LabelOrders {
     /// By the id or number as the request has it. Unknown orders are absent.
     pub orders: BTreeMap<String, LabelOrder>,
@@ -43,7 +41,6 @@ pub struct LabelOrders {
 
 /// An order with the packages that the shop itself still has to ship.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LabelOrder {
     pub id: OrderId,
     pub number: String,
@@ -88,7 +85,6 @@ pub enum LabelObstacle {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LabelPackage {
     /// Absent if nobody knows it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -99,7 +95,6 @@ pub struct LabelPackage {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct LabelItem {
     pub sku: Sku,
     pub title: String,

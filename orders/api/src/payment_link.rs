@@ -34,7 +34,6 @@ enum_names!(
 );
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OpenPaymentLink {
     pub secret: Uuid,
     /// The shopper has agreed that the cart loses its other items.
@@ -53,7 +52,6 @@ impl OpenPaymentLink {
 
 /// The shopper's cart after a link was opened, and what the checkout form begins with.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct OpenedPaymentLink {
     /// `false`: the cart has other items, and is unchanged.
     pub is_filled: bool,
@@ -79,7 +77,6 @@ impl OpenedPaymentLink {
 
 /// What the message with a payment link says.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[non_exhaustive]
 pub struct PaymentLinkNotice {
     pub url: String,
     pub contact: Option<Contact>,

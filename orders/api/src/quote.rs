@@ -165,7 +165,6 @@ pub struct CheckoutQuote {
 
 /// The response of `POST /v1/checkout/quote`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct QuoteResponse {
     #[serde(flatten)]
     pub quote: CheckoutQuote,
@@ -202,7 +201,6 @@ impl RatesSource {
 
 /// A code in the cart that saves nothing with this address and shipping method.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct UnusedCode {
     pub code: String,
     pub reason: DiscountReason,
@@ -236,7 +234,6 @@ impl From<CheckoutQuote> for QuoteResponse {
 /// A quote with another way to pay. A checkout sends both fields. It gets `409` if the price has
 /// changed, because only the quote that was asked for locks its price.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct PaymentQuote {
     pub way_to_pay: WayToPay,
     pub quote_id: String,

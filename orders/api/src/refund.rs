@@ -21,7 +21,6 @@ pub enum RefundItem {
 /// The part of a refund for one item at one tax rate. Shipping and fee can have several rates.
 /// Amounts are in minor units.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RefundRow {
     pub item: RefundItem,
     /// Only for a line.
@@ -60,7 +59,6 @@ impl RefundRow {
 /// A refund as the shop decided it. The order's history has it as `change.breakdown`. The rows add up
 /// to the refund, and so do the other amounts, which are in minor units.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RefundBreakdown {
     pub rows: Vec<RefundRow>,
     /// The shopper has this money already, from a refund in the payment provider's dashboard.
@@ -121,7 +119,6 @@ impl RefundBreakdown {
 /// What a cancellation, a return or a refund would give back. A seller gets only its own rows, and 0
 /// for the amounts that say where the money goes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RefundPreview {
     pub order_id: OrderId,
     /// Send it as `If-Match`, so that the command refunds this amount or is refused.
@@ -147,7 +144,6 @@ impl RefundPreview {
 
 /// An order that a bulk action would leave as it is.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RefusedOrder {
     pub order_id: OrderId,
     pub problem: Problem,
@@ -161,7 +157,6 @@ impl RefusedOrder {
 
 /// `POST /admin/v1/order-batches/preview`.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct RefundPreviews {
     pub items: Vec<RefundPreview>,
     pub refused: Vec<RefusedOrder>,

@@ -6,7 +6,6 @@ use utoipa::ToSchema;
 
 /// The limit for return requests of an order. Staff can record a return at any time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ReturnWindow {
     /// After the delivery. 0: the shop takes no return requests.
     pub days: u16,

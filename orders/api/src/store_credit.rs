@@ -9,7 +9,6 @@ use crate::{LinkedOrder, RefundPreview};
 
 /// A gift card that a refund has issued.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct StoreCredit {
     /// The id of the gift card.
     pub id: String,
@@ -34,7 +33,6 @@ impl StoreCredit {
 /// `POST /admin/v1/orders/{id}/exchanges/preview`: the refund of the returned units, and what its store
 /// credit pays.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ExchangePreview {
     pub refund: RefundPreview,
     pub lines: Vec<ReplacementItem>,
@@ -57,7 +55,6 @@ impl ExchangePreview {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
-#[non_exhaustive]
 pub struct ReplacementItem {
     pub sku: Sku,
     pub title: String,

@@ -63,11 +63,14 @@ impl Settings {
             methods.map(|method| Vec::from_iter(method.zones.iter().map(|zone| zone.country)));
         let shipped_to = union(zones).filter(|_| needs_method);
 
-        let mut options = CheckoutOptions::default();
-        options.is_closed = open.is_empty() && !markets.is_empty();
-        options.countries = match (union(sold_to), shipped_to) {
+        let countries = match (union(sold_to), shipped_to) {
             (Some(sold_to), Some(shipped_to)) => Some(&sold_to & &shipped_to),
             (sold_to, shipped_to) => sold_to.or(shipped_to),
+        };
+        let mut options = CheckoutOptions {
+            is_closed: open.is_empty() && !markets.is_empty(),
+            countries,
+            ..CheckoutOptions::default()
         };
         let online = has_provider.then_some(WayToPay::Online);
         let manual = open.iter().copied().flat_map(manual_methods);
