@@ -8,7 +8,7 @@ use minijinja::{
     AutoEscape, Environment, UndefinedBehavior, Value, escape_formatter,
     value::{Kwargs, Serde},
 };
-use orders_api::{Address, MAX_PRINTED_DOCUMENTS, WayToPay};
+use orders_api::{Address, MAX_PRINTED_DOCUMENTS, PaymentMethod};
 use storefront_types::{Country, Currency, Money, SellerId};
 use texts::{
     country::Profile,
@@ -228,7 +228,9 @@ pub(crate) fn environment() -> Environment<'static> {
     pages.add_global("max_printed_documents", MAX_PRINTED_DOCUMENTS);
     pages.add_global(
         "offline_payment_methods",
-        WayToPay::offline().map(WayToPay::as_str).collect::<Value>(),
+        PaymentMethod::offline()
+            .map(PaymentMethod::as_str)
+            .collect::<Value>(),
     );
     pages.add_global("all_supplies", Serde(crate::supply::choices()));
     pages.add_global(
@@ -251,7 +253,7 @@ pub(crate) fn environment() -> Environment<'static> {
         limit.is_some_and(availability::is_untracked)
     });
     pages.add_test("prepayment", |way: &str| {
-        WayToPay::parse(way).is_some_and(WayToPay::is_prepayment)
+        PaymentMethod::parse(way).is_some_and(PaymentMethod::is_prepayment)
     });
     pages.add_test("digital", |supply: Option<&str>| {
         supply

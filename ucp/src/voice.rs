@@ -1,6 +1,6 @@
 //! The words and addresses of the shop, in the buyer's language. The shop's theme has them.
 
-use orders_api::{CartRefusal, DeliveryDays, DiscountReason, ShippingOffer, WayToPay};
+use orders_api::{CartRefusal, DeliveryDays, DiscountReason, PaymentMethod, ShippingOffer};
 use storefront_types::{Currency, Money};
 
 /// A field that the buyer must give for an order.
@@ -28,7 +28,7 @@ pub enum Phrase<'a> {
     Cheapest,
     Fastest,
     Days(DeliveryDays),
-    Fee(WayToPay),
+    Fee(PaymentMethod),
     Tax,
     /// With the tax that it includes.
     Total(Option<Money>),

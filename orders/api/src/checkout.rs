@@ -6,8 +6,8 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::{
-    Address, Billing, Contact, Cost, DigitalGood, OrderPayment, OrderStatus, Parcel, PickUp,
-    Refund, ReturnRequest, WayToPay, Withdrawal, WithdrawalRight, quote::is_zero,
+    Address, Billing, Contact, Cost, DigitalGood, OrderPayment, OrderStatus, Parcel, PaymentMethod,
+    PickUp, Refund, ReturnRequest, Withdrawal, WithdrawalRight, quote::is_zero,
 };
 
 /// `POST /v1/orders/checkout`. `cart_id`, `quote_id` or the header `Idempotency-Key` names what the
@@ -35,7 +35,7 @@ pub struct CheckoutRequest {
     pub payment_method: Option<String>,
     /// By default, the way to pay of the quote.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub way_to_pay: Option<WayToPay>,
+    pub way_to_pay: Option<PaymentMethod>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]

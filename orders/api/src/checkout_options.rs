@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use storefront_types::{Country, Currency, Sku};
 
-use crate::WayToPay;
+use crate::PaymentMethod;
 
 /// The `reason` of a refused checkout in a market that waits for its first payment method.
 pub const NO_PAYMENT_METHOD: &str = "no_payment_method";
@@ -32,5 +32,5 @@ pub struct CheckoutOptions {
     /// Where the shop sells and ships these goods. `None`: everywhere.
     pub countries: Option<BTreeSet<Country>>,
     /// Those of any market. A quote says which of them fit its address and shipping method.
-    pub ways_to_pay: Vec<WayToPay>,
+    pub ways_to_pay: Vec<PaymentMethod>,
 }

@@ -96,7 +96,7 @@ pub use payment_link::{
     DraftRefusal, OpenPaymentLink, OpenedPaymentLink, PAYMENT_LINK_CODE, PaymentLinkNotice,
 };
 pub use payment_method::{
-    AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentOffer, WayToPay,
+    AwaitedPayment, OrderPayment, PayBackCommand, PaymentFee, PaymentMethod, PaymentOffer,
 };
 pub use pick_up::{PICKED_UP, PickUp, PickUpPlace};
 pub use prepared_cart::{

@@ -8,7 +8,8 @@ use utoipa::ToSchema;
 /// How a shopper pays.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
-pub enum WayToPay {
+#[schema(as = WayToPay)]
+pub enum PaymentMethod {
     /// With the payment provider, such as by card.
     Online,
     /// The shop sends the goods when the money has arrived.
@@ -22,7 +23,7 @@ pub enum WayToPay {
 }
 
 enum_names!(
-    WayToPay,
+    PaymentMethod,
     Online = "online",
     BankTransfer = "bank_transfer",
     Invoice = "invoice",
@@ -30,7 +31,7 @@ enum_names!(
     AtPickUp = "at_pick_up"
 );
 
-impl WayToPay {
+impl PaymentMethod {
     /// The payment methods that need no payment provider. Each market has its own terms for them.
     pub fn offline() -> impl Iterator<Item = Self> {
         Self::ALL.iter().copied().filter(|way| *way != Self::Online)
@@ -45,7 +46,7 @@ impl WayToPay {
 /// A way to pay for a cart.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PaymentOffer {
-    pub way: WayToPay,
+    pub way: PaymentMethod,
     /// It comes on top of the price. It includes tax if the prices do.
     pub fee: Money,
     /// The merchant's explanation, such as the bank account.
@@ -56,7 +57,7 @@ pub struct PaymentOffer {
 /// What the way to pay costs, as a line of the price.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PaymentFee {
-    pub way: WayToPay,
+    pub way: PaymentMethod,
     /// It includes tax if the prices do.
     pub amount: Money,
     /// The tax on the fee. The tax of the whole order contains it.
@@ -66,7 +67,7 @@ pub struct PaymentFee {
 /// The money of an order that is paid without the payment provider.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct OrderPayment {
-    pub way: WayToPay,
+    pub way: PaymentMethod,
     /// What the shopper still has to pay.
     pub missing: Money,
     /// What came so far, without the money that the shop sent back.
@@ -109,7 +110,7 @@ pub struct AwaitedPayment {
     pub number: String,
     /// The recipient.
     pub name: String,
-    pub way: WayToPay,
+    pub way: PaymentMethod,
     /// The order was placed without a payment method. `way` is then `invoice`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_no_method: bool,

@@ -8,7 +8,8 @@ use time::OffsetDateTime;
 use utoipa::ToSchema;
 
 use crate::{
-    ConsumerRules, DiscountReason, OrderPart, PaymentFee, PaymentOffer, ShippingOffer, WayToPay,
+    ConsumerRules, DiscountReason, OrderPart, PaymentFee, PaymentMethod, PaymentOffer,
+    ShippingOffer,
 };
 
 /// The part of the price that a discount takes off or a gift card pays.
@@ -85,7 +86,7 @@ pub struct QuoteRequest {
     /// One of `ways_to_pay` of an earlier quote. By default, the payment provider, or the first way
     /// if the shop has none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub way_to_pay: Option<WayToPay>,
+    pub way_to_pay: Option<PaymentMethod>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
@@ -153,7 +154,7 @@ pub struct CheckoutQuote {
     pub ways_to_pay: Vec<PaymentOffer>,
     /// The way to pay that the price is for. Absent if `ways_to_pay` is absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub way_to_pay: Option<WayToPay>,
+    pub way_to_pay: Option<PaymentMethod>,
     #[serde(flatten)]
     pub cost: Cost,
     /// `total` minus gift cards.
@@ -235,12 +236,12 @@ impl From<CheckoutQuote> for QuoteResponse {
 /// changed, because only the quote that was asked for locks its price.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PaymentQuote {
-    pub way_to_pay: WayToPay,
+    pub way_to_pay: PaymentMethod,
     pub quote_id: String,
 }
 
 impl PaymentQuote {
-    pub fn new(way_to_pay: WayToPay, quote_id: String) -> Self {
+    pub fn new(way_to_pay: PaymentMethod, quote_id: String) -> Self {
         Self {
             way_to_pay,
             quote_id,

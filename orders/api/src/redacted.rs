@@ -8,7 +8,7 @@ use storefront_types::{Money, OrderId, Sku};
 use time::OffsetDateTime;
 
 use crate::{
-    LineUnits, OrderStatus, Parcel, PartGoods, ReturnRequest, ReturnState, UnitsOf, WayToPay,
+    LineUnits, OrderStatus, Parcel, PartGoods, PaymentMethod, ReturnRequest, ReturnState, UnitsOf,
     WithdrawalRight,
 };
 
@@ -63,7 +63,7 @@ pub struct OrderLine {
 
 #[derive(Clone, Debug, Deserialize)]
 struct Payment {
-    way: WayToPay,
+    way: PaymentMethod,
 }
 
 #[derive(Clone, Debug, Deserialize)]

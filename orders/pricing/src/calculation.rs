@@ -1,7 +1,7 @@
 //! Computes a quote: shipping, discounts, tax, payment fee, then gift cards.
 
 use catalog_api::Supply;
-use orders_api::{PickUpPlace, WayToPay, messages};
+use orders_api::{PaymentMethod, PickUpPlace, messages};
 use serde::{Deserialize, Serialize};
 
 use crate::{
@@ -27,7 +27,7 @@ pub enum PricingError {
     #[error("{}", messages::shipping_unavailable())]
     ShippingUnavailable,
     #[error("{}", messages::payment_method_unavailable())]
-    WayToPayUnavailable,
+    PaymentMethodUnavailable,
 }
 
 /// Prices a cart with the largest saving that its discounts allow.
@@ -235,10 +235,15 @@ fn choose_payment<'a>(
     }
     cart.ways_to_pay
         .choose(wanted, handover)
-        .ok_or(PricingError::WayToPayUnavailable)
+        .ok_or(PricingError::PaymentMethodUnavailable)
 }
 
-fn pay_later(way: WayToPay, terms: &Terms, cart: &Cart, taxes: &mut tax::Taxes<'_>) -> PayLater {
+fn pay_later(
+    way: PaymentMethod,
+    terms: &Terms,
+    cart: &Cart,
+    taxes: &mut tax::Taxes<'_>,
+) -> PayLater {
     let tax = taxes.add_fee(terms.fee, cart.market.shipping_tax);
     PayLater {
         way,

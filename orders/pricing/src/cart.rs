@@ -15,7 +15,7 @@ use utoipa::ToSchema;
 use crate::{
     commission::Commission,
     discount::{Discount, is_amount},
-    payment_method::{Wanted, WaysToPay},
+    payment_method::{PaymentMethods, Wanted},
     rounding::ONE,
 };
 
@@ -73,7 +73,7 @@ pub struct Cart {
     #[serde(default)]
     pub gift_cards: Vec<GiftCard>,
     #[serde(default)]
-    pub ways_to_pay: WaysToPay,
+    pub ways_to_pay: PaymentMethods,
     /// `None`: the price does not depend on the payment.
     #[serde(default)]
     pub payment: Option<Wanted>,

@@ -1,6 +1,6 @@
 //! Checks a setting before it is stored: an invalid one could make every cart invalid.
 
-use orders_api::{PickUpPlace, WayToPay, messages};
+use orders_api::{PaymentMethod, PickUpPlace, messages};
 use storefront_types::{Country, FieldError, InvalidParam, Message};
 use texts::{clean, region};
 
@@ -88,7 +88,7 @@ impl Check {
         );
     }
 
-    fn terms(&mut self, way: WayToPay, terms: &Terms) {
+    fn terms(&mut self, way: PaymentMethod, terms: &Terms) {
         let field = |name: &str| format!("ways_to_pay.{}.{name}", way.as_str());
         self.text(&terms.text, field("text"));
         self.amount(terms.fee, field("fee"));

@@ -63,6 +63,6 @@ pub use settings::{ReturnDays, Settings};
 pub use sub_orders::sellers_without_delivery;
 pub use tax_basis::{Jurisdiction, TaxBasis, TaxCertificate};
 
-pub use payment_method::{Terms, Wanted, WaysToPay};
+pub use payment_method::{PaymentMethods, Terms, Wanted};
 
 pub use calculation::{PricingError, quote, quote_with_rates};

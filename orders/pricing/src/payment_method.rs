@@ -1,13 +1,14 @@
 //! Offline payment methods, such as bank transfer, and their fees.
 
-use orders_api::WayToPay;
+use orders_api::PaymentMethod;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// The ways to pay that the merchant switched on in a market.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, default)]
-pub struct WaysToPay {
+#[schema(as = WaysToPay)]
+pub struct PaymentMethods {
     #[serde(skip_serializing_if = "Terms::are_blank")]
     pub bank_transfer: Terms,
     #[serde(skip_serializing_if = "Terms::are_blank")]
@@ -46,7 +47,7 @@ pub struct Wanted {
     /// The shop has a payment provider.
     pub has_provider: bool,
     /// By default, with the provider, or else in the first way that fits.
-    pub way: Option<WayToPay>,
+    pub way: Option<PaymentMethod>,
 }
 
 /// How the shopper gets the goods.
@@ -63,9 +64,9 @@ pub(crate) enum Handover {
 /// The ways to pay that fit an order, and the one that the price is for.
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct Choice<'a> {
-    pub(crate) offers: Vec<(WayToPay, &'a Terms)>,
+    pub(crate) offers: Vec<(PaymentMethod, &'a Terms)>,
     /// `None`: with the payment provider, or as staff and the shopper agree.
-    pub(crate) chosen: Option<(WayToPay, &'a Terms)>,
+    pub(crate) chosen: Option<(PaymentMethod, &'a Terms)>,
 }
 
 static ONLINE: Terms = Terms {
@@ -81,18 +82,18 @@ impl Terms {
     }
 }
 
-impl WaysToPay {
+impl PaymentMethods {
     pub(crate) fn is_blank(&self) -> bool {
         self.all().iter().all(|(_, terms)| terms.are_blank())
     }
 
     /// In the order in which shoppers see them.
-    pub fn all(&self) -> [(WayToPay, &Terms); 4] {
+    pub fn all(&self) -> [(PaymentMethod, &Terms); 4] {
         [
-            (WayToPay::BankTransfer, &self.bank_transfer),
-            (WayToPay::Invoice, &self.invoice),
-            (WayToPay::CashOnDelivery, &self.cash_on_delivery),
-            (WayToPay::AtPickUp, &self.at_pick_up),
+            (PaymentMethod::BankTransfer, &self.bank_transfer),
+            (PaymentMethod::Invoice, &self.invoice),
+            (PaymentMethod::CashOnDelivery, &self.cash_on_delivery),
+            (PaymentMethod::AtPickUp, &self.at_pick_up),
         ]
     }
 
@@ -109,15 +110,15 @@ impl WaysToPay {
     pub(crate) fn choose(&self, wanted: Wanted, handover: Handover) -> Option<Choice<'_>> {
         let Wanted { has_provider, way } = wanted;
         let is_any_on = self.all().iter().any(|(_, terms)| terms.is_on);
-        if !is_any_on && way.is_none_or(|way| way == WayToPay::Online && has_provider) {
+        if !is_any_on && way.is_none_or(|way| way == PaymentMethod::Online && has_provider) {
             return Some(Choice::default());
         }
-        let fits = |way: WayToPay| match way {
-            WayToPay::CashOnDelivery => handover == Handover::Parcel,
-            WayToPay::AtPickUp => handover == Handover::PickUp,
+        let fits = |way: PaymentMethod| match way {
+            PaymentMethod::CashOnDelivery => handover == Handover::Parcel,
+            PaymentMethod::AtPickUp => handover == Handover::PickUp,
             _ => true,
         };
-        let online = has_provider.then_some((WayToPay::Online, &ONLINE));
+        let online = has_provider.then_some((PaymentMethod::Online, &ONLINE));
         let own = self
             .all()
             .into_iter()
@@ -127,7 +128,7 @@ impl WaysToPay {
             Some(way) => offers.iter().find(|(offered, _)| *offered == way),
             None => offers.first(),
         };
-        let chosen = Some(*chosen?).filter(|(way, _)| *way != WayToPay::Online);
+        let chosen = Some(*chosen?).filter(|(way, _)| *way != PaymentMethod::Online);
         Some(Choice { offers, chosen })
     }
 }
@@ -138,14 +139,18 @@ mod tests {
 
     use super::*;
 
-    fn chosen(ways: &WaysToPay, wanted: Wanted, handover: Handover) -> Option<Option<WayToPay>> {
+    fn chosen(
+        ways: &PaymentMethods,
+        wanted: Wanted,
+        handover: Handover,
+    ) -> Option<Option<PaymentMethod>> {
         let choice = ways.choose(wanted, handover)?;
         Some(choice.chosen.map(|(way, _)| way))
     }
 
     #[test]
     fn a_market_without_ways_of_its_own_behaves_as_before() {
-        let none = WaysToPay::default();
+        let none = PaymentMethods::default();
         for has_provider in [false, true] {
             let wanted = Wanted {
                 has_provider,
@@ -159,7 +164,7 @@ mod tests {
         assert_eq!(json!(none), json!({}));
         let online = |has_provider| Wanted {
             has_provider,
-            way: Some(WayToPay::Online),
+            way: Some(PaymentMethod::Online),
         };
         assert_eq!(chosen(&none, online(true), Handover::Parcel), Some(None));
         assert_eq!(chosen(&none, online(false), Handover::Parcel), None);
@@ -167,7 +172,7 @@ mod tests {
 
     #[test]
     fn a_way_to_pay_fits_the_delivery() {
-        let ways: WaysToPay = serde_json::from_value(json!({
+        let ways: PaymentMethods = serde_json::from_value(json!({
             "invoice": {"text": "later"}, "cash_on_delivery": {"is_on": true, "fee": 500}, "at_pick_up": {"is_on": true},
         }))
         .unwrap();
@@ -185,21 +190,25 @@ mod tests {
             (
                 by_default(false),
                 Handover::Parcel,
-                Some(Some(WayToPay::CashOnDelivery)),
+                Some(Some(PaymentMethod::CashOnDelivery)),
             ),
             (
                 by_default(false),
                 Handover::PickUp,
-                Some(Some(WayToPay::AtPickUp)),
+                Some(Some(PaymentMethod::AtPickUp)),
             ),
             (
-                wanted(WayToPay::AtPickUp),
+                wanted(PaymentMethod::AtPickUp),
                 Handover::PickUp,
-                Some(Some(WayToPay::AtPickUp)),
+                Some(Some(PaymentMethod::AtPickUp)),
             ),
-            (wanted(WayToPay::AtPickUp), Handover::Parcel, None),
-            (wanted(WayToPay::CashOnDelivery), Handover::PickUp, None),
-            (wanted(WayToPay::Invoice), Handover::Parcel, None),
+            (wanted(PaymentMethod::AtPickUp), Handover::Parcel, None),
+            (
+                wanted(PaymentMethod::CashOnDelivery),
+                Handover::PickUp,
+                None,
+            ),
+            (wanted(PaymentMethod::Invoice), Handover::Parcel, None),
         ] {
             assert_eq!(
                 chosen(&ways, wanted, handover),
@@ -207,7 +216,7 @@ mod tests {
                 "{wanted:?} {handover:?}"
             );
         }
-        let only_pick_up = WaysToPay {
+        let only_pick_up = PaymentMethods {
             cash_on_delivery: Terms::default(),
             ..ways
         };

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use orders_api::{
-    Billing, Cost, Deduction, DiscountReason, Id, OrderPart, PartGoods, PaymentFee, PickUp,
-    WayToPay,
+    Billing, Cost, Deduction, DiscountReason, Id, OrderPart, PartGoods, PaymentFee, PaymentMethod,
+    PickUp,
 };
 use serde::{Deserialize, Serialize};
 use storefront_types::{
@@ -133,11 +133,11 @@ impl Priced {
     }
 
     /// How the shopper pays, or would pay if the order cost anything.
-    pub fn way_to_pay(&self) -> WayToPay {
+    pub fn way_to_pay(&self) -> PaymentMethod {
         self.quote
             .pay_later
             .as_ref()
-            .map_or(WayToPay::Online, |later| later.way)
+            .map_or(PaymentMethod::Online, |later| later.way)
     }
 
     /// The goods after their discounts, without shipping. A cart shows this sum.

@@ -1,7 +1,7 @@
 //! The result of a quote. All amounts are in minor units of its currency.
 
 use catalog_api::Supply;
-use orders_api::{DeliveryDays, DiscountReason, Id, PickUpPlace, WayToPay};
+use orders_api::{DeliveryDays, DiscountReason, Id, PaymentMethod, PickUpPlace};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Currency, SellerId, Sku};
 use utoipa::ToSchema;
@@ -115,7 +115,7 @@ pub struct Shipping {
 /// A way to pay and its fee.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct WayOffer {
-    pub way: WayToPay,
+    pub way: PaymentMethod,
     pub fee: i64,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub text: String,
@@ -124,7 +124,7 @@ pub struct WayOffer {
 /// A payment without the payment provider, at the merchant's terms at that time.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 pub struct PayLater {
-    pub way: WayToPay,
+    pub way: PaymentMethod,
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub text: String,
     /// See [`super::Terms::days`].

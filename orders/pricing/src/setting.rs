@@ -13,7 +13,7 @@ use crate::{
     cart::{Method, Place, ShippingTax, TaxRate},
     commission::SellerTerms,
     discount::{Discount, Name},
-    payment_method::WaysToPay,
+    payment_method::PaymentMethods,
 };
 
 /// Countries with the same currency, language and way to show tax.
@@ -42,8 +42,8 @@ pub struct MarketSettings {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub consumer_rules: Option<ConsumerRules>,
     /// Ways to pay without the payment provider.
-    #[serde(default, skip_serializing_if = "WaysToPay::is_blank")]
-    pub ways_to_pay: WaysToPay,
+    #[serde(default, skip_serializing_if = "PaymentMethods::is_blank")]
+    pub ways_to_pay: PaymentMethods,
     /// The stock locations of its orders, in order of preference. `eu` also names `eu-1`. Those of the
     /// shopper's region follow, and then all others.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

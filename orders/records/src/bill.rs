@@ -2,7 +2,7 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
-use orders_api::{OrderPayment, WayToPay, order_number};
+use orders_api::{OrderPayment, PaymentMethod, order_number};
 use orders_pricing::{PayLater, Priced};
 use storefront_types::{Currency, Money, OrderId};
 use time::OffsetDateTime;
@@ -29,7 +29,7 @@ impl Bill {
         })
     }
 
-    pub const fn way(&self) -> WayToPay {
+    pub const fn way(&self) -> PaymentMethod {
         self.terms.way
     }
 

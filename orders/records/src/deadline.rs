@@ -2,7 +2,7 @@
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods, clippy::disallowed_types))]
 
-use orders_api::WayToPay;
+use orders_api::PaymentMethod;
 use texts::zone::Zone;
 use time::{Duration, OffsetDateTime, UtcOffset, Weekday};
 
@@ -22,10 +22,10 @@ pub(crate) fn end(since: OffsetDateTime, days: u16, zone: Option<&str>) -> Optio
 /// A cancelled order has lost its units, so the shop waits for a transfer that may be on its way.
 pub(crate) fn cancellation(
     end: OffsetDateTime,
-    way: WayToPay,
+    way: PaymentMethod,
     zone: Option<&str>,
 ) -> OffsetDateTime {
-    if way != WayToPay::BankTransfer {
+    if way != PaymentMethod::BankTransfer {
         return end;
     }
     let zone: Zone = zone.and_then(|name| name.parse().ok()).unwrap_or_default();
@@ -59,9 +59,9 @@ mod tests {
         let friday = datetime!(2027-01-08 22:59:59 UTC);
         let cancelled = |way| cancellation(friday, way, BERLIN);
         assert_eq!(
-            cancelled(WayToPay::BankTransfer),
+            cancelled(PaymentMethod::BankTransfer),
             datetime!(2027-01-12 22:59:59 UTC)
         );
-        assert_eq!(cancelled(WayToPay::AtPickUp), friday);
+        assert_eq!(cancelled(PaymentMethod::AtPickUp), friday);
     }
 }

@@ -3,7 +3,7 @@
 use std::{collections::BTreeMap, fmt};
 
 use orders_api::{
-    Address, Billing, Contact, DraftRefusal, NO_SHIPPING, PAYMENT_LINK_CODE, UnitsOf, WayToPay,
+    Address, Billing, Contact, DraftRefusal, NO_SHIPPING, PAYMENT_LINK_CODE, PaymentMethod, UnitsOf,
 };
 use orders_db::{Connections, DatabaseError, within};
 use orders_pricing::{Id, Off, TaxCertificate};
@@ -38,7 +38,7 @@ pub struct DraftFields {
     #[schema(value_type = Option<Id>)]
     pub shipping_method: Option<String>,
     /// How the customer pays if staff place the order. By default, as agreed.
-    pub way_to_pay: Option<WayToPay>,
+    pub way_to_pay: Option<PaymentMethod>,
     /// Comes off the shop's own goods, after automatic discounts. It needs the permission `discounts`.
     pub discount: Option<Off>,
     /// Only for the draft's shipping method.

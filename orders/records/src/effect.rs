@@ -368,7 +368,7 @@ pub(crate) fn spread(
 
 #[cfg(test)]
 mod tests {
-    use orders_api::WayToPay;
+    use orders_api::PaymentMethod;
     use proptest::prelude::*;
 
     use super::*;
@@ -488,7 +488,7 @@ mod tests {
         let mut priced = accepted(1, &[("cup", 4, 250)]).priced;
         priced.quote.to_pay = 1_000;
         priced.quote.pay_later = Some(PayLater {
-            way: WayToPay::Invoice,
+            way: PaymentMethod::Invoice,
             text: String::new(),
             days: None,
             fee: 0,

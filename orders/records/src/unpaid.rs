@@ -3,7 +3,7 @@
 //! A trigger adds new orders without a payment method. Other triggers queue an order in `balance_due`
 //! when its balance may have changed without a call of [`follow`].
 
-use orders_api::WayToPay;
+use orders_api::PaymentMethod;
 use orders_db::{Connections, DatabaseError, within};
 use sqlx::{Connection, PgConnection};
 use storefront_types::OrderId;
@@ -76,7 +76,7 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sq
         order: order.id,
         way: match bill {
             Some(bill) => bill.way().as_str(),
-            None if order.has_provider() => WayToPay::Online.as_str(),
+            None if order.has_provider() => PaymentMethod::Online.as_str(),
             None => NO_METHOD,
         },
         missing,

@@ -132,7 +132,7 @@ pub(crate) fn label(id: &str) -> String {
 
 #[cfg(test)]
 mod tests {
-    use orders_api::{PaymentFee, WayToPay};
+    use orders_api::{PaymentFee, PaymentMethod};
     use serde_json::json;
 
     use super::*;
@@ -172,7 +172,7 @@ mod tests {
         let mut with_fee = quote(500);
         let euros = |amount| Money::new(amount, Currency::EUR);
         with_fee.cost.fee = Some(PaymentFee {
-            way: WayToPay::CashOnDelivery,
+            way: PaymentMethod::CashOnDelivery,
             amount: euros(300),
             tax: euros(0),
         });

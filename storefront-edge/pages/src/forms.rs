@@ -8,7 +8,7 @@ use cookie::CookieBuilder;
 use http::{HeaderMap, HeaderName, Method, header};
 use orders_api::{
     Address, Cart, CheckoutQuote, CheckoutRequest, Contact, Destination, MAX_CART_SELLERS,
-    QuoteRequest, QuoteResponse, WayToPay,
+    PaymentMethod, QuoteRequest, QuoteResponse,
 };
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use storefront_edge_gateway::{cookies, sign_in::json_headers, take_body};
@@ -148,7 +148,7 @@ impl CheckoutForm {
             delivery_address: destination,
             shipping_method: given(&self.shipping_method),
             seller_methods: self.chosen_for_sellers(),
-            way_to_pay: WayToPay::parse(&self.way_to_pay),
+            way_to_pay: PaymentMethod::parse(&self.way_to_pay),
         })
     }
 
@@ -234,7 +234,7 @@ impl CheckoutForm {
         self.seller_methods = seller_methods(quote);
         let quoted = format!("{} {}", self.shipping_method, self.seller_methods);
         quoted.trim_end().clone_into(&mut self.quoted_method);
-        let way = quote.way_to_pay.map_or("", WayToPay::as_str);
+        let way = quote.way_to_pay.map_or("", PaymentMethod::as_str);
         way.clone_into(&mut self.way_to_pay);
         way.clone_into(&mut self.quoted_way);
         self
@@ -326,7 +326,7 @@ impl CheckoutForm {
             quote_id: self.quote_id.as_deref().and_then(given),
             contact,
             payment_method: None,
-            way_to_pay: WayToPay::parse(&self.way_to_pay),
+            way_to_pay: PaymentMethod::parse(&self.way_to_pay),
         }
     }
 

@@ -9,7 +9,7 @@
 use std::fmt;
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use orders_api::{Cart, CartLine, QuoteResponse, WayToPay};
+use orders_api::{Cart, CartLine, PaymentMethod, QuoteResponse};
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, Sku};
 use uuid::Uuid;
@@ -89,7 +89,7 @@ pub(crate) struct Shown {
     /// Of the contents. `assets/checkout.js` compares it. `None` in a form of a released edge.
     pub(crate) digest: Option<String>,
     /// The quote id for each payment method at this price.
-    quotes: Vec<(WayToPay, String)>,
+    quotes: Vec<(PaymentMethod, String)>,
     contents: Option<Contents>,
     /// Tells a resent form from the same entries on a later page. `None` in a form of a released edge.
     nonce: Option<Uuid>,
@@ -123,7 +123,7 @@ impl Shown {
         let quotes = parts.next().unwrap_or_default().split('.');
         let quotes = quotes.filter_map(|quote| {
             let (way, id) = quote.split_once('-')?;
-            Some((WayToPay::parse(way)?, id.to_owned()))
+            Some((PaymentMethod::parse(way)?, id.to_owned()))
         });
         let json = parts
             .next()
@@ -232,8 +232,8 @@ mod tests {
         let shown = Shown {
             price: "EUR.1.2".to_owned(),
             quotes: vec![
-                (WayToPay::Online, "a-1".to_owned()),
-                (WayToPay::BankTransfer, "b".to_owned()),
+                (PaymentMethod::Online, "a-1".to_owned()),
+                (PaymentMethod::BankTransfer, "b".to_owned()),
             ],
             ..Shown::of(&cart(&["RED"], "Grüße ~ 10%"), None, NONCE)
         };

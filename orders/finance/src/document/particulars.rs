@@ -1,7 +1,7 @@
 //! What a document says besides its amounts: the buyer, the due date, who gets its tax, or why it has
 //! none. Pure.
 
-use orders_api::{Billing, WayToPay};
+use orders_api::{Billing, PaymentMethod};
 use orders_pricing::{Jurisdiction, TaxCertificate, is_in_vat_area};
 use orders_records::OrderAggregate;
 use serde::{Deserialize, Serialize};
@@ -57,7 +57,7 @@ impl Particulars {
         };
         let way = order.priced.way_to_pay();
         Self {
-            is_billed: matches!(way, WayToPay::Invoice | WayToPay::CashOnDelivery),
+            is_billed: matches!(way, PaymentMethod::Invoice | PaymentMethod::CashOnDelivery),
             jurisdiction: order.tax_basis.jurisdiction.clone().or_else(of_address),
             certificate: order.tax_basis.certificate.clone(),
             billing: order.priced.billing.clone(),
@@ -74,7 +74,7 @@ impl Particulars {
             .state
             .bill
             .as_ref()
-            .filter(|bill| bill.way() == WayToPay::Invoice);
+            .filter(|bill| bill.way() == PaymentMethod::Invoice);
         Self {
             due_at: bill
                 .zip(open_since)

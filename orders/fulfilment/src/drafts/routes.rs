@@ -8,7 +8,7 @@ use axum::{
 };
 use http::{HeaderMap, StatusCode};
 use orders_api::{
-    Address, Billing, Contact, LinkedOrder, QuoteResponse, UnitsOf, WayToPay, paths::admin,
+    Address, Billing, Contact, LinkedOrder, PaymentMethod, QuoteResponse, UnitsOf, paths::admin,
 };
 use orders_http::{Answer, cursor, database_failed, idempotency_key};
 use orders_pricing::Off;
@@ -55,7 +55,7 @@ struct DraftOrder {
     lines: Vec<UnitsOf>,
     currency: Option<Currency>,
     shipping_method: Option<String>,
-    way_to_pay: Option<WayToPay>,
+    way_to_pay: Option<PaymentMethod>,
     discount: Option<Off>,
     free_shipping: bool,
     tax_exemption: Option<String>,

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, sync::Arc};
 use axum::extract::State;
 use http::{HeaderMap, StatusCode};
 use orders_api::{
-    Address, Billing, CheckoutRequest, Contact, Order, QuoteRequest, QuoteResponse, UnitsOf,
-    WayToPay, messages, paths::admin,
+    Address, Billing, CheckoutRequest, Contact, Order, PaymentMethod, QuoteRequest, QuoteResponse,
+    UnitsOf, messages, paths::admin,
 };
 use orders_checkout::{
     Bought, CartRecord, CheckoutCall, NotBought, checked, destination, not_bought,
@@ -48,7 +48,7 @@ pub(crate) struct PhoneOrder {
     #[schema(value_type = Option<Id>)]
     shipping_method: Option<String>,
     /// A way to pay of the market. By default, the order has no instructions and no time limit.
-    way_to_pay: Option<WayToPay>,
+    way_to_pay: Option<PaymentMethod>,
     /// The order's id in another system. If another order has it, nothing is bought.
     #[schema(min_length = 1, max_length = 255)]
     external_id: Option<String>,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::{extract::State, response::Response};
 use http::StatusCode;
-use orders_api::{WayToPay, messages};
+use orders_api::{PaymentMethod, messages};
 use orders_checkout::{known_region, lines};
 use orders_http::database_failed;
 use orders_pricing::{
@@ -34,7 +34,7 @@ pub(crate) struct TestCart {
     /// By default, the cheapest method.
     shipping_method: Option<Id>,
     /// By default, the price has no fee.
-    way_to_pay: Option<WayToPay>,
+    way_to_pay: Option<PaymentMethod>,
     #[serde(default)]
     #[schema(max_items = 10)]
     codes: Vec<String>,
@@ -131,7 +131,9 @@ fn refused(error: PricingError) -> ProblemResponse {
     let (field, reason) = match error {
         PricingError::InvalidCart => ("lines", messages::invalid_cart()),
         PricingError::ShippingUnavailable => ("delivery", messages::shipping_unavailable()),
-        PricingError::WayToPayUnavailable => ("way_to_pay", messages::payment_method_unavailable()),
+        PricingError::PaymentMethodUnavailable => {
+            ("way_to_pay", messages::payment_method_unavailable())
+        }
     };
     invalid_field(field, reason)
 }

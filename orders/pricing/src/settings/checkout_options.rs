@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use orders_api::{CheckoutOptions, WayToPay};
+use orders_api::{CheckoutOptions, PaymentMethod};
 use storefront_types::{Country, Currency};
 
 use super::Settings;
@@ -20,7 +20,7 @@ fn union(lists: impl Iterator<Item = Vec<Country>>) -> Option<BTreeSet<Country>>
     Some(countries)
 }
 
-fn manual_methods(market: &MarketSettings) -> impl Iterator<Item = WayToPay> {
+fn manual_methods(market: &MarketSettings) -> impl Iterator<Item = PaymentMethod> {
     let all = market.ways_to_pay.all().into_iter();
     all.filter(|(_, terms)| terms.is_on).map(|(way, _)| way)
 }
@@ -72,7 +72,7 @@ impl Settings {
             countries,
             ..CheckoutOptions::default()
         };
-        let online = has_provider.then_some(WayToPay::Online);
+        let online = has_provider.then_some(PaymentMethod::Online);
         let manual = open.iter().copied().flat_map(manual_methods);
         for way in online.into_iter().chain(manual) {
             if !options.ways_to_pay.contains(&way) {

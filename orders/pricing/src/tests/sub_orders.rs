@@ -1,6 +1,6 @@
 //! Carts with goods of sellers.
 
-use orders_api::WayToPay;
+use orders_api::PaymentMethod;
 
 use storefront_types::{SellerId, Sku};
 
@@ -98,9 +98,9 @@ fn nobody_collects_the_price_of_several_parcels() {
     cart.ways_to_pay.cash_on_delivery.is_on = true;
     cart.payment = Some(Wanted {
         has_provider: true,
-        way: Some(WayToPay::CashOnDelivery),
+        way: Some(PaymentMethod::CashOnDelivery),
     });
-    assert_eq!(quote(&cart), Err(PricingError::WayToPayUnavailable));
+    assert_eq!(quote(&cart), Err(PricingError::PaymentMethodUnavailable));
 }
 
 #[test]

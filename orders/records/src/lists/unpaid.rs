@@ -1,6 +1,6 @@
 //! Lists the orders for which money is owed, in either direction.
 
-use orders_api::{AwaitedPayment, WayToPay, order_number};
+use orders_api::{AwaitedPayment, PaymentMethod, order_number};
 use orders_db::{DatabaseError, within};
 use sqlx::{Row, postgres::PgRow};
 use storefront_types::{Currency, Money, OrderId, Page};
@@ -90,7 +90,7 @@ fn awaited(row: &PgRow) -> Result<AwaitedPayment, sqlx::Error> {
         order_id: id,
         number: order_number(id),
         name: row.try_get::<Option<_>, _>("name")?.unwrap_or_default(),
-        way: WayToPay::parse(row.try_get("way")?).unwrap_or(WayToPay::Invoice),
+        way: PaymentMethod::parse(row.try_get("way")?).unwrap_or(PaymentMethod::Invoice),
         has_no_method: row.try_get::<&str, _>("way")? == NO_METHOD,
         missing: Money::new(row.try_get("missing")?, currency),
         placed_at: row.try_get("placed_at")?,

@@ -1,6 +1,6 @@
 //! The money and the commands of each seller's sub-order. Pure.
 
-use orders_api::{RefundBreakdown, WayToPay};
+use orders_api::{PaymentMethod, RefundBreakdown};
 use orders_outbox::Units;
 use orders_pricing::Quote;
 use storefront_types::{Money, SellerId, Sku};
@@ -114,7 +114,7 @@ impl OrderState {
             .sub_orders
             .iter()
             .filter_map(|sub_order| sub_order.seller.as_ref());
-        let waiting = sellers.filter(|_| way == Some(WayToPay::BankTransfer));
+        let waiting = sellers.filter(|_| way == Some(PaymentMethod::BankTransfer));
         waiting.filter(has_units).cloned().collect()
     }
 

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
-use orders_api::{MAX_CART_SELLERS, WayToPay};
+use orders_api::{MAX_CART_SELLERS, PaymentMethod};
 use orders_pricing::{Cart, Id, Names, Offer, Priced, Quote};
 use storefront_types::{OrderId, SellerId};
 use uuid::Uuid;
@@ -31,7 +31,7 @@ pub(crate) struct QuoteId {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Choices {
     pub(crate) cart: OrderId,
-    pub(crate) way: WayToPay,
+    pub(crate) way: PaymentMethod,
     pub(crate) methods: MethodTags,
 }
 
@@ -65,7 +65,7 @@ fn tag(seller: Option<&SellerId>, method: &Id) -> [u8; MAX_TAG_BYTES] {
 
 pub(crate) fn id_of(cart: OrderId, priced: &Priced) -> String {
     let quote = &priced.quote;
-    let way = (0..).zip(WayToPay::ALL);
+    let way = (0..).zip(PaymentMethod::ALL);
     let way = way.filter(|(_, way)| **way == priced.way_to_pay());
     let mut bytes = [&cart.as_bytes()[..], &price_hash(cart, priced)].concat();
     bytes.extend(way.map(|(number, _): (u8, _)| number));
@@ -89,7 +89,7 @@ impl QuoteId {
             let (way, methods) = rest.split_first()?;
             let choices = Choices {
                 cart: OrderId::new(Uuid::from_bytes(*cart)),
-                way: *WayToPay::ALL.get(usize::from(*way))?,
+                way: *PaymentMethod::ALL.get(usize::from(*way))?,
                 methods: MethodTags(methods.to_vec()),
             };
             Some((*price, Some(choices)))

@@ -13,8 +13,8 @@ use orders_api::{
 };
 use orders_payments::Payments;
 use orders_pricing::{
-    Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Names, Offer, Priced, PricingError,
-    Rates, Settings, Subject, TaxBasis, Wanted, WayOffer, WaysToPay, coupon_sku, gift_card_sku,
+    Cart, DeliveryPlace, DiscountReason, GiftCard, Id, Line, Names, Offer, PaymentMethods, Priced,
+    PricingError, Rates, Settings, Subject, TaxBasis, Wanted, WayOffer, coupon_sku, gift_card_sku,
 };
 use orders_records::EnteredCard;
 use storefront_types::{CallContext, Currency, Money, OrderId, SellerId, ShopperId, Sku};
@@ -62,7 +62,7 @@ impl From<PricingError> for NoQuote {
         match error {
             PricingError::InvalidCart => Self::Invalid,
             PricingError::ShippingUnavailable => Self::NotDelivered,
-            PricingError::WayToPayUnavailable => Self::NotPayable,
+            PricingError::PaymentMethodUnavailable => Self::NotPayable,
         }
     }
 }
@@ -203,7 +203,7 @@ impl Quotes {
             let discounts = &mut input.discounts;
             discounts
                 .retain(|discount| discount.code.is_some() || discount.max_redemptions.is_none());
-            input.ways_to_pay = WaysToPay::default();
+            input.ways_to_pay = PaymentMethods::default();
         }
         // The units with which the inventory counts the uses of discounts.
         let mut limited: Vec<(Id, Sku)> = input

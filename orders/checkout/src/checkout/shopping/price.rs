@@ -1,6 +1,6 @@
 //! The price of a cart: in the cart, in a quote, and with a code.
 
-use orders_api::{Cart, CheckoutQuote, MAX_CART_CODES, QuoteRequest, QuoteResponse, WayToPay};
+use orders_api::{Cart, CheckoutQuote, MAX_CART_CODES, PaymentMethod, QuoteRequest, QuoteResponse};
 use orders_pricing::{DeliveryPlace, DiscountReason, Id, Place, Priced, Wanted, same_code};
 use orders_records::{EnteredCard, gift_cards};
 use storefront_types::Country;
@@ -47,7 +47,7 @@ impl Checkouts {
     }
 
     /// How the order is paid. Staff need not say it.
-    pub(crate) fn payment(&self, way: Option<WayToPay>) -> Option<Wanted> {
+    pub(crate) fn payment(&self, way: Option<PaymentMethod>) -> Option<Wanted> {
         (self.needs_payment_method || way.is_some()).then(|| Wanted {
             has_provider: self.services.payments.are_offered(),
             way,

@@ -1,7 +1,7 @@
 //! What this region's copy of the cart would do with a new confirmation. The shopper never pays another
 //! price than the one shown.
 
-use orders_api::{RatesSource, WayToPay};
+use orders_api::{PaymentMethod, RatesSource};
 use orders_pricing::{Priced, TaxBasis};
 use orders_records::{AcceptedOrder, PaymentChoice};
 use storefront_types::Sku;
@@ -91,7 +91,7 @@ impl Checkouts {
         let quoted = asked.quote.as_ref();
         let quoted = quoted.and_then(|quote| quote.choices.clone().or_else(last));
         let quoted_way = quoted.as_ref().map(|quoted| quoted.way);
-        let quoted_way = quoted_way.filter(|way| *way != WayToPay::Online);
+        let quoted_way = quoted_way.filter(|way| *way != PaymentMethod::Online);
         Choice {
             delivery: delivery.await,
             address: country.map(|country| Box::new(destination(country, address))),

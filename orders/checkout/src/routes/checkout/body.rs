@@ -1,7 +1,7 @@
 //! The body of a checkout. It has the terms of [`CheckoutRequest`], and the URLs, which are no part
 //! of them.
 
-use orders_api::{Address, Billing, CheckoutRequest, Contact, WayToPay};
+use orders_api::{Address, Billing, CheckoutRequest, Contact, PaymentMethod};
 use serde::Deserialize;
 use storefront_types::OrderId;
 use utoipa::ToSchema;
@@ -26,7 +26,7 @@ pub(in crate::routes) struct CheckoutBody {
     #[schema(pattern = "^[A-Za-z0-9_-]{1,64}$")]
     payment_method: Option<String>,
     /// By default, the way to pay of the quote.
-    way_to_pay: Option<WayToPay>,
+    way_to_pay: Option<PaymentMethod>,
     /// Where the shopper returns from the payment page or from 3-D Secure, with `cart=ID` in the
     /// query. Repeat the checkout there. Its origin is the shop's, or one of `front_end_origins`.
     #[schema(max_length = 2_000)]

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use orders_api::{RefundBreakdown, WayToPay};
+use orders_api::{PaymentMethod, RefundBreakdown};
 use orders_pricing::{Cart, Wanted, quote};
 use serde_json::{Value, json};
 
@@ -42,7 +42,7 @@ fn priced(shop: Shop, lines: &[(&str, u32, i64)]) -> Priced {
     .unwrap();
     cart.payment = Some(Wanted {
         has_provider: true,
-        way: shop.fee.map(|_| WayToPay::Invoice),
+        way: shop.fee.map(|_| PaymentMethod::Invoice),
     });
     let quote = quote(&cart).unwrap().into_stored();
     serde_json::from_value(json!({"quote": quote, "tax_included": !shop.is_tax_on_top})).unwrap()
