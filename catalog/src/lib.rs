@@ -5,7 +5,6 @@ pub mod program;
 mod routes;
 mod serve;
 
-pub use catalog_import::{GenerateArgs, ImportArgs};
 use catalog_products::{database, store};
 pub use config::{Command, Config, ServeArgs};
 pub use routes::{admin_openapi, openapi};

@@ -1,6 +1,6 @@
 //! Parses the customer export, with its current and its former column names.
 
-use std::io::{Cursor, Read, Seek};
+use std::io::{Read, Seek};
 
 use orders_api::Address;
 use storefront_types::Message;
@@ -9,7 +9,7 @@ use texts::{clean, number::Separators};
 
 use crate::{
     address::{AddressColumns, Gaps},
-    export::{Batch, Export, Parsed},
+    export::{Batch, Export},
     groups::{Group, MAX_HELD_BYTES},
     messages,
     notes::Notes,
@@ -94,12 +94,6 @@ impl CustomerRecord {
 /// Fails only if the file as a whole is no customer export. `file` must be at its start.
 pub fn open<R: Read + Seek + Clone>(file: R) -> Result<Export<R, CustomerRecord>, Message> {
     Export::open(file, &COLUMNS, read, MAX_HELD_BYTES)
-}
-
-/// Fails only if the file as a whole is no customer export.
-#[deprecated = "use `open`, which does not keep all customers in memory"]
-pub fn parse(file: &[u8]) -> Result<Parsed<Customer>, Message> {
-    open(Cursor::new(file))?.collect(|record| record.customer)
 }
 
 fn key(row: &Row) -> String {

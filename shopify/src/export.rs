@@ -18,15 +18,12 @@ pub const MAX_FILE_BYTES: usize = 256 * 1024 * 1024;
 const BATCH_SIZE: usize = 250;
 const BATCH_BYTES: usize = 512 * 1024;
 
-/// The valid items of a file, and a report that has the errors of the others.
+/// The valid items of some rows, and a report that has the errors of the others.
 #[derive(Debug)]
-pub struct Parsed<T> {
+pub struct Batch<T> {
     pub items: Vec<T>,
     pub report: ImportReport,
 }
-
-/// The same for some of its rows.
-pub type Batch<T> = Parsed<T>;
 
 /// Adds the items of a group to a batch.
 pub(crate) type ReadGroup<T> = fn(&Group, Separators, &mut Batch<T>);
@@ -79,14 +76,15 @@ impl<R: Read + Seek + Clone, T> Export<R, T> {
         Ok((batch.report.rows_done > 0).then_some(batch))
     }
 
-    /// Keeps all items in memory.
-    pub(crate) fn collect<V>(mut self, value: fn(T) -> V) -> Result<Parsed<V>, Message> {
+    /// The whole file as one batch.
+    #[cfg(test)]
+    pub(crate) fn collect<V>(mut self, value: fn(T) -> V) -> Result<Batch<V>, Message> {
         let mut items = Vec::new();
         let mut report = self.report();
         while let Some(batch) = self.next_batch()? {
             items.extend(batch.items.into_iter().map(value));
             report.add(batch.report);
         }
-        Ok(Parsed { items, report })
+        Ok(Batch { items, report })
     }
 }

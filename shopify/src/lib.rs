@@ -15,5 +15,5 @@ mod row;
 #[cfg(test)]
 mod tests;
 
-pub use export::{Batch, Export, MAX_FILE_BYTES, Parsed};
+pub use export::{Batch, Export, MAX_FILE_BYTES};
 pub use report::{ImportReport, LeftOut, Remark, RowError};

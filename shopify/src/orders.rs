@@ -1,7 +1,7 @@
 //! Parses the order export. It has a row for each line item, and the first row of an order also has
 //! its totals and addresses.
 
-use std::io::{Cursor, Read, Seek};
+use std::io::{Read, Seek};
 
 use storefront_types::{Currency, Message, Money};
 use tables::cell;
@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use crate::{
     address::{AddressColumns, Gaps},
-    export::{Batch, Export, Parsed},
+    export::{Batch, Export},
     groups::{Group, MAX_GROUP_ROWS, MAX_HELD_BYTES},
     history::{ImportedCustomer, ImportedLine, ImportedOrder},
     messages,
@@ -164,12 +164,6 @@ impl OrderRecord {
 /// whole order. `file` must be at its start.
 pub fn open<R: Read + Seek + Clone>(file: R) -> Result<Export<R, OrderRecord>, Message> {
     Export::open(file, &COLUMNS, read, MAX_HELD_BYTES)
-}
-
-/// Fails only if the file as a whole is no order export.
-#[deprecated = "use `open`, which does not keep all orders in memory"]
-pub fn parse(file: &[u8]) -> Result<Parsed<ImportedOrder>, Message> {
-    open(Cursor::new(file))?.collect(|record| record.order)
 }
 
 fn key(row: &Row) -> String {

@@ -145,13 +145,6 @@ impl ImportReport {
         keep_first(&mut self.errors, errors, |error| error.row);
         keep_first(&mut self.remarks, remarks, |remark| remark.row);
     }
-
-    /// Counts a stored batch, of which `new` items did not exist before.
-    #[deprecated = "use `add`"]
-    pub fn count(&mut self, batch: usize, new: u64) {
-        self.imported += new;
-        self.existing += batch as u64 - new;
-    }
 }
 
 fn keep_first<T>(list: &mut Vec<T>, more: Vec<T>, row: fn(&T) -> u64) {

@@ -7,7 +7,7 @@ mod saved_forms;
 use std::{convert::identity, io::Cursor};
 
 use crate::{
-    ImportReport, Parsed,
+    Batch, ImportReport,
     customers::{self, CustomerRecord},
     orders::{self, OrderRecord},
 };
@@ -15,12 +15,12 @@ use crate::{
 const CUSTOMERS: &str = include_str!("../fixtures/customers.csv");
 const ORDERS: &str = include_str!("../fixtures/orders.csv");
 
-fn read_customers(file: impl AsRef<[u8]>) -> Parsed<CustomerRecord> {
+fn read_customers(file: impl AsRef<[u8]>) -> Batch<CustomerRecord> {
     let export = customers::open(Cursor::new(file.as_ref())).unwrap();
     export.collect(identity).unwrap()
 }
 
-fn read_orders(file: impl AsRef<[u8]>) -> Parsed<OrderRecord> {
+fn read_orders(file: impl AsRef<[u8]>) -> Batch<OrderRecord> {
     let export = orders::open(Cursor::new(file.as_ref())).unwrap();
     export.collect(identity).unwrap()
 }

@@ -9,9 +9,6 @@ mod purge;
 mod routes;
 mod run;
 
-pub use config::{Config, OriginUrl, ProfileName};
+pub use config::Config;
 pub use run::run;
 pub use storefront_edge_api::openapi;
-pub use storefront_edge_gateway::assistants::ProfileArgs;
-pub use storefront_edge_server::acme::AcmeArgs;
-pub use storefront_edge_traffic::{limits::ProtectArgs, region_address::RegionAddress};

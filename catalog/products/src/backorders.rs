@@ -87,11 +87,6 @@ pub(crate) async fn store_limits(
         .map(drop)
 }
 
-#[deprecated = "use `run`"]
-pub async fn follow((pool, inventory): (Pool, InventoryClient), job: Job) {
-    run((pool, inventory, Wakeups::default()), job).await;
-}
-
 /// Runs until the program stops. Several catalogs may do this at the same time.
 pub async fn run((pool, inventory, wakeups): (Pool, InventoryClient, Wakeups), job: Job) {
     let pass = || pass(&pool, &inventory);

@@ -15,10 +15,11 @@ use time::{Duration, OffsetDateTime};
 use utoipa::{IntoParams, ToSchema};
 use uuid::{Builder, Uuid};
 
-pub use crate::patch::FieldChange;
 use crate::{
-    ProblemResponse, Staff, background_context, context, database::Attempt, invalid, page_limit,
-    patch::differences,
+    ProblemResponse, Staff, background_context, context,
+    database::Attempt,
+    invalid, page_limit,
+    patch::{FieldChange, differences},
 };
 
 /// Entries are deleted after two years.

@@ -1,8 +1,6 @@
 //! Writes the log as JSON lines to standard output.
 
-mod moved_modules;
-
-use std::{env, fmt::Result, fs, process};
+use std::{fmt::Result, fs, process};
 
 use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::{
@@ -14,8 +12,6 @@ use tracing_subscriber::{
     prelude::*,
     registry::LookupSpan,
 };
-
-use moved_modules::with_moved_modules;
 
 use crate::{
     TraceArgs, context,
@@ -41,10 +37,8 @@ pub fn init_logging(instance: Instance<'_>, traces: &TraceArgs) {
     } = instance;
     // At the level "info", sled and raft-log write a line for each sync. A purchase would wait for
     // those of raft-log.
-    let filter = env::var(EnvFilter::DEFAULT_ENV)
-        .ok()
-        .and_then(|filter| EnvFilter::try_new(with_moved_modules(&filter)).ok())
-        .unwrap_or_else(|| "info,sled=warn,raft_log=warn,openraft=error".into());
+    let filter = EnvFilter::try_from_default_env()
+        .unwrap_or_else(|_| "info,sled=warn,raft_log=warn,openraft=error".into());
     let lines = fmt::format()
         .json()
         .flatten_event(true)

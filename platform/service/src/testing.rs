@@ -1,34 +1,8 @@
-//! Polling, and a comparison of OpenAPI documents, for tests. Services do not use them.
+//! A comparison of OpenAPI documents, for tests. Services do not use it.
 
-use std::{
-    env, fs,
-    time::{Duration, Instant},
-};
+use std::{env, fs};
 
 use utoipa::openapi::OpenApi;
-
-/// Far longer than any awaited event takes on a busy machine, so only a failing test waits this
-/// long.
-const DEADLINE: Duration = Duration::from_secs(120);
-
-/// Interval between two polls.
-const POLL_INTERVAL: Duration = Duration::from_millis(20);
-
-/// Polls until `ask` returns a value.
-///
-/// # Panics
-/// If there is no value before the deadline.
-#[deprecated(note = "use `test_support::eventually`, which says what it last saw")]
-pub async fn eventually<T>(what: &str, mut ask: impl AsyncFnMut() -> Option<T>) -> T {
-    let began = Instant::now();
-    loop {
-        if let Some(answer) = ask().await {
-            return answer;
-        }
-        assert!(began.elapsed() < DEADLINE, "not in time: {what}");
-        tokio::time::sleep(POLL_INTERVAL).await;
-    }
-}
 
 /// Compares a generated OpenAPI document with the committed file, which is in the folder of the
 /// package.

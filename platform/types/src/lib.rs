@@ -5,7 +5,6 @@
 //! is pure: it has no I/O, clock or randomness, and does not depend on tokio, axum or sqlx.
 
 mod call_context;
-mod contact;
 mod country;
 mod idempotency_key;
 mod ids;
@@ -22,8 +21,6 @@ mod sku;
 mod text;
 
 pub use call_context::{CallContext, RequestId, new_trace};
-#[expect(deprecated, reason = "released paths")]
-pub use contact::{Email, PhoneNumber};
 pub use country::{Country, InvalidCountry};
 pub use idempotency_key::{IdempotencyKey, InvalidIdempotencyKey};
 pub use ids::{CommandId, OrderId, ProductId, ReservationId, ShopperId};

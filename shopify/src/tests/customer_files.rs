@@ -4,7 +4,7 @@ use orders_api::Address;
 
 use super::{CUSTOMERS, ORDERS, errors, read_customers, remarks};
 use crate::{
-    LeftOut, Parsed,
+    Batch, LeftOut,
     customers::{self, Customer},
     messages,
 };
@@ -41,7 +41,7 @@ fn a_row_becomes_a_customer() {
 
 #[test]
 fn only_a_row_without_a_contact_or_with_shifted_cells_fails() {
-    let Parsed { items, report } = read_customers(CUSTOMERS);
+    let Batch { items, report } = read_customers(CUSTOMERS);
     assert_eq!(items.len(), 5);
     assert_eq!(errors(&report), [(5, "Email"), (7, "Email"), (9, "")]);
     let left_out = report.remarks.iter().map(|one| (one.row, one.left_out));
@@ -83,7 +83,7 @@ fn what_a_spreadsheet_made_of_a_cell_is_undone() {
         ("+4915112345671", "4915112345671.0"),
         ("+4915112345671", "4.915112345671E+12"),
     ] {
-        let Parsed { items, report } = read_customers(ADA.replace(original, saved));
+        let Batch { items, report } = read_customers(ADA.replace(original, saved));
         assert_eq!(items, expected, "{saved}");
         assert_eq!(report.remarks_total, 0, "{saved}");
     }
@@ -93,7 +93,7 @@ fn what_a_spreadsheet_made_of_a_cell_is_undone() {
 fn a_bad_cell_costs_that_cell() {
     let whole = read_customers(ADA).items.remove(0);
     let read = |original: &str, saved: &str, remark: (&str, &str)| {
-        let Parsed { mut items, report } = read_customers(ADA.replace(original, saved));
+        let Batch { mut items, report } = read_customers(ADA.replace(original, saved));
         assert_eq!(remarks(&report), [remark], "{saved}");
         items.remove(0)
     };
@@ -151,7 +151,7 @@ fn a_missing_column_or_an_empty_consent_says_nothing() {
 #[test]
 fn the_first_of_two_rows_counts_and_so_does_a_withdrawal() {
     let other = "Bo,B,bo@example.org,no,,,,,,\nA,Other,ADA@example.org,no,,,,,,\n";
-    let Parsed { items, report } = read_customers(format!("{ADA}{other}"));
+    let Batch { items, report } = read_customers(format!("{ADA}{other}"));
     assert_eq!(items.len(), 2);
     assert_eq!(items[0].customer.name, "Ada Byron");
     assert!(!items[0].customer.accepts_marketing);

@@ -4,7 +4,7 @@ use storefront_types::{Currency, Money};
 use time::macros::datetime;
 
 use super::{CUSTOMERS, ORDERS, errors, read_orders, remarks};
-use crate::{Export, Parsed, history::ImportedOrder, messages, orders};
+use crate::{Batch, Export, history::ImportedOrder, messages, orders};
 
 fn all(file: &str) -> Vec<ImportedOrder> {
     let records = read_orders(file).items.into_iter();
@@ -39,7 +39,7 @@ fn rows_with_one_number_become_an_order() {
 
 #[test]
 fn a_bad_required_cell_skips_its_whole_order() {
-    let Parsed { items, report } = read_orders(ORDERS);
+    let Batch { items, report } = read_orders(ORDERS);
     assert_eq!(items.len(), 3);
     assert_eq!(errors(&report), [(7, "Lineitem price"), (8, "Created at")]);
     assert_eq!(report.remarks_total, 0);
@@ -92,7 +92,7 @@ fn a_bad_optional_cell_costs_that_cell_and_replaces_no_stored_value() {
         ),
         ("US,,0.00", "US,,n/a", "Refunded Amount", "not_a_number"),
     ] {
-        let Parsed { items, report } = read_orders(first_order().replace(original, saved));
+        let Batch { items, report } = read_orders(first_order().replace(original, saved));
         assert_eq!(remarks(&report), [(column, code)]);
         assert!(!format!("{:?}", items[0].order).contains(saved), "{saved}");
         assert_eq!(items[0].correcting(&stored), stored, "{saved}");
@@ -135,7 +135,7 @@ fn a_missing_column_replaces_no_stored_value() {
 fn lines_that_do_not_add_up_are_remarked() {
     let stored = all(ORDERS).remove(0);
     let one_line: String = ORDERS.split_inclusive('\n').take(2).collect();
-    let Parsed { items, report } = read_orders(one_line);
+    let Batch { items, report } = read_orders(one_line);
     let usd = |cents| Money::new(cents, Currency::USD);
     let reason = messages::export_order_differs(usd(4_800), usd(6_450));
     assert_eq!(report.remarks[0].reason, reason);
@@ -194,7 +194,7 @@ fn a_file_sorted_by_product_has_the_same_orders_with_any_memory() {
     for memory in [usize::MAX, 100_000] {
         let input = Cursor::new(file.as_bytes());
         let export = Export::open(input, &orders::COLUMNS, orders::read, memory).unwrap();
-        let Parsed { items, report } = export.collect(|record| record.order).unwrap();
+        let Batch { items, report } = export.collect(|record| record.order).unwrap();
         assert_eq!(items.len(), COUNT);
         for order in items {
             let titles = order.lines.iter().map(|line| line.title.as_str());
@@ -207,7 +207,7 @@ fn a_file_sorted_by_product_has_the_same_orders_with_any_memory() {
 #[test]
 fn an_order_with_too_many_rows_fails_alone() {
     let line = ORDERS.split_inclusive('\n').nth(2).unwrap();
-    let Parsed { items, report } = read_orders(format!("{ORDERS}{}", line.repeat(499)));
+    let Batch { items, report } = read_orders(format!("{ORDERS}{}", line.repeat(499)));
     assert_eq!(items.len(), 2);
     assert_eq!(report.errors[0].reason, messages::too_many_order_rows(500));
     assert_eq!(report.rows_done, report.rows);

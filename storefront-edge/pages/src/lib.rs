@@ -44,8 +44,6 @@ pub use html::{prefers_page, problem_as_page};
 pub use page_calls::of as calls_of_page;
 pub use redirects::with_redirects;
 pub use security::secure_cookies;
-#[expect(deprecated, reason = "released programs import it from here")]
-pub use shopify_links::from_shopify_locale;
 pub use site::{Site, enter, follow as follow_profile};
 pub use theme::loader::Theme;
 pub use view::{encode, is_catalog_data};

@@ -3,14 +3,13 @@
 //!
 //! Each target begins with a fixed path of this shop, so no link can lead to another host.
 
-use axum::response::Response;
 use catalog_api::{Category, ProductPage, paths};
-use http::{HeaderMap, Method, StatusCode, Uri};
+use http::{HeaderMap, Uri};
 use percent_encoding::percent_decode_str;
 use storefront_types::{CallContext, Problem};
 
 use crate::{
-    Shop, forms, html,
+    Shop, forms,
     navigation::CONTACT,
     site::Site,
     view::{self, Language},
@@ -165,12 +164,4 @@ pub(crate) fn without_locale(site: &Site, url: &str) -> Option<String> {
         false => String::new(),
     };
     is_old.then(|| format!("{base}/{rest}{query}"))
-}
-
-/// Redirects a URL whose locale is no prefix of this shop.
-#[deprecated = "`with_redirects` does this"]
-pub fn from_shopify_locale(site: &Site, method: &Method, uri: &Uri) -> Option<Response> {
-    let url = without_locale(site, uri.path_and_query()?.as_str())?;
-    let is_read = matches!(*method, Method::GET | Method::HEAD);
-    is_read.then(|| html::redirect(StatusCode::MOVED_PERMANENTLY, &url))
 }
