@@ -28,9 +28,6 @@ const LEASE_S: f64 = 30.0;
 /// Pause while holds of the old kind are open, or `orders` does not answer.
 const REPEAT_S: f64 = 1.0;
 
-/// Pause while `orders` is an earlier release, which lacks the route.
-const UPGRADE_S: f64 = 30.0;
-
 /// Stores the kinds of the products' SKUs. Call this in the transaction that changes the products.
 pub(crate) async fn store(
     sql: &mut PgConnection,
@@ -114,7 +111,6 @@ async fn send(orders: &Peers, sku: &str, supply: &str) -> anyhow::Result<Option<
     match answer.status() {
         StatusCode::NO_CONTENT => Ok(None),
         StatusCode::ACCEPTED => Ok(Some(REPEAT_S)),
-        StatusCode::NOT_FOUND => Ok(Some(UPGRADE_S)),
         status => anyhow::bail!("`orders` responded with {status}"),
     }
 }

@@ -44,11 +44,7 @@ impl Storefront {
             let target = (Method::GET, paths::ASSISTANTS);
             let headers = HeaderMap::new();
             let stored = self.ask_for::<StoredAssistants>(context, target, &headers, Bytes::new());
-            match stored.await {
-                // An `orders` of an older version has no such settings.
-                Err(problem) if problem.status == 404 => Ok(Settings::default()),
-                stored => stored.map(|stored| stored.settings),
-            }
+            stored.await.map(|stored| stored.settings)
         };
         self.assistants.settings(read).await
     }

@@ -13,11 +13,8 @@ pub const KEY_HEADER: &str = "front-end-key";
 pub struct FrontEnds(RwLock<Option<FrontEndSettings>>);
 
 impl FrontEnds {
-    /// Returns the settings that count. A catalog of an older version sends none, and changes nothing.
-    pub fn update(&self, sent: Option<FrontEndSettings>) -> FrontEndSettings {
-        let mut known = self.0.write().unwrap_or_else(PoisonError::into_inner);
-        let settings = sent.or(known.take()).unwrap_or_default();
-        known.insert(settings).clone()
+    pub fn update(&self, settings: FrontEndSettings) {
+        *self.0.write().unwrap_or_else(PoisonError::into_inner) = Some(settings);
     }
 
     fn read(&self, test: impl FnOnce(&FrontEndSettings) -> bool) -> Option<bool> {
@@ -49,12 +46,11 @@ mod tests {
     fn a_key_is_not_called_wrong_because_no_catalog_has_sent_it() {
         let front_ends = FrontEnds::default();
         assert_eq!(front_ends.check_key(b"key").unwrap_err().status, 503);
-        front_ends.update(None);
+        front_ends.update(FrontEndSettings::default());
         assert_eq!(front_ends.check_key(b"key").unwrap_err().status, 401);
         let mut settings = FrontEndSettings::default();
         settings.set_key("key");
-        front_ends.update(Some(settings));
-        front_ends.update(None);
+        front_ends.update(settings);
         assert_eq!(front_ends.check_key(b"key"), Ok(()));
     }
 }

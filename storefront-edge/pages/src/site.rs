@@ -10,7 +10,9 @@ use std::{
 };
 
 use bytes::Bytes;
-use catalog_api::{BrandImages, Branding, ShopProfile, Texts, ThemeSettings, paths};
+use catalog_api::{
+    BrandImages, Branding, FrontEndSettings, ShopProfile, Texts, ThemeSettings, paths,
+};
 use http::{HeaderMap, HeaderValue, Method, Request, StatusCode, Uri, header, uri::PathAndQuery};
 use minijinja::{Error, Value, context, value::Serde};
 use orders_api::PriceRules;
@@ -420,9 +422,10 @@ pub async fn follow(shop: Shop, job: Job) {
                 let layout = layout.unwrap_or_default();
                 let collections = collections.unwrap_or_default();
                 site.content.put(ShopContent::parse(&layout, &collections));
-                // A catalog of an older version has only the profile.
                 let front_end = front_end.and_then(|json| serde_json::from_slice(&json).ok());
-                let script_origins = shop.front_ends.update(front_end).script_origins;
+                let front_end: FrontEndSettings = front_end.unwrap_or_default();
+                let script_origins = front_end.script_origins.clone();
+                shop.front_ends.update(front_end);
                 let brand = brand.and_then(|brand| serde_json::from_slice(&brand).ok());
                 let look: Branding = brand.unwrap_or_default();
                 let rules = rules.and_then(|rules| serde_json::from_slice(&rules).ok());

@@ -40,7 +40,7 @@ pub(crate) struct Catalog {
     pub(crate) brand_images: Arc<Mutex<Value>>,
     pub(crate) theme: Arc<Mutex<Value>>,
     pub(crate) front_end: Arc<Mutex<Value>>,
-    /// Further responses by their paths. Without them, it is a catalog of an older version.
+    /// Further responses by their paths.
     pub(crate) documents: Arc<Mutex<HashMap<&'static str, Value>>>,
     /// Targets by their paths.
     pub(crate) redirects: Arc<Mutex<HashMap<&'static str, &'static str>>>,
@@ -188,9 +188,13 @@ async fn categories() -> Json<Value> {
     ]))
 }
 
-async fn prices() -> Json<Value> {
-    let quote = json!({"sku": "LAMP-S", "title": "Lamp", "handle": "lamp", "unit_price": {"amount": 4200, "currency": "USD"}});
-    Json(json!({"quotes": [quote], "as_of": "2026-01-01T00:00:00Z"}))
+async fn goods(State(catalog): State<Catalog>) -> Response {
+    if catalog.is_broken.load(Ordering::SeqCst) {
+        return StatusCode::INTERNAL_SERVER_ERROR.into_response();
+    }
+    let title = catalog.title.lock().unwrap().clone();
+    let good = |sku: &str| json!({"sku": sku, "product": PRODUCT_ID, "title": title, "options": [], "handle": "lamp", "image": null});
+    Json(json!({"goods": [good("LAMP-S"), good("LAMP-L")]})).into_response()
 }
 
 async fn changes(State(catalog): State<Catalog>) -> Body {
@@ -247,7 +251,7 @@ impl Shop {
             .route("/v1/changes", get(changes))
             .route("/v1/categories", get(categories))
             .route("/internal/v1/sitemaps/{number}", get(sitemap))
-            .route("/v1/prices", post(prices))
+            .route(catalog_api::paths::GOODS, post(goods))
             .with_state(catalog.clone());
         let address = serve(routes).await;
         let mut line = vec!["edge", "--region", "eu", "--catalog", &address];

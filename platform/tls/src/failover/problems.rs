@@ -31,13 +31,6 @@ pub fn problems(orders: &[Report], others: &[Report], now_s: u64) -> Vec<ShopPro
     for report in orders.iter().chain(others) {
         let region = Some(&report.region);
         report.problems.iter().for_each(|one| add(one, region));
-        // An earlier release names only the reason.
-        if let Some(reason) = &report.cannot_sell
-            && !report.problems.iter().any(|one| one.stops_sales)
-        {
-            let problem = ShopProblem::stopping_sales("cannot_sell", reason, "README");
-            add(&problem, region);
-        }
     }
     for report in orders.iter().filter(|report| report.database.is_none()) {
         let effect = "new orders wait to be recorded, and sign-in and shipping fail";

@@ -102,14 +102,7 @@ pub(super) async fn change_list<C: ListChange>(
     change: &C,
 ) -> Result<C::List, Problem> {
     let answer = ask(shop, context, headers, (Method::POST, C::PATH), change).await?;
-    if answer.status != StatusCode::NOT_FOUND {
-        return answer.read();
-    }
-    // An instance of an earlier release.
-    let mut list = get(shop, context, headers, C::LIST_PATH).await?;
-    change.apply(&mut list);
-    send(shop, context, headers, (Method::PUT, C::LIST_PATH), &list).await?;
-    Ok(list)
+    answer.read()
 }
 
 /// A guest signs in first, and then sees this page.

@@ -22,12 +22,5 @@ pub(crate) async fn page(
         .accounts
         .ask(context, target, &headers, body.into())
         .await?;
-    match answer.read() {
-        // An instance of an earlier release lacks the route.
-        Err(problem) if problem.status == 404 => Ok(Page {
-            items: Vec::new(),
-            next_cursor: None,
-        }),
-        page => page,
-    }
+    answer.read()
 }

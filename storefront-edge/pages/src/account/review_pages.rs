@@ -163,26 +163,11 @@ async fn save(
     context: &CallContext,
     headers: &HeaderMap,
     handle: &str,
-    mut fields: ReviewFields,
+    fields: ReviewFields,
 ) -> Result<Bytes, Problem> {
-    let json = |fields: &ReviewFields| Bytes::from(serde_json::to_vec(fields).unwrap_or_default());
-    let text = paths::OWN_REVIEW_TEXT.replace("{id_or_handle}", &encode(handle));
-    match ask(shop, context, headers, (Method::PUT, &text), json(&fields)).await {
-        // A catalog of an earlier release lacks the route.
-        Err(problem) if problem.status == 404 => {}
-        saved => return saved,
-    }
-    let path = own_review(handle);
-    match ask(shop, context, headers, (Method::GET, &path), Bytes::new()).await {
-        Ok(body) => {
-            let before = serde_json::from_slice::<OwnReview>(&body).into_iter();
-            let pictures = before.flat_map(|own| own.review.pictures);
-            fields.pictures = pictures.map(|picture| picture.src).collect();
-        }
-        Err(problem) if problem.status == 404 => {}
-        Err(problem) => return Err(problem),
-    }
-    ask(shop, context, headers, (Method::PUT, &path), json(&fields)).await
+    let body = Bytes::from(serde_json::to_vec(&fields).unwrap_or_default());
+    let path = paths::OWN_REVIEW_TEXT.replace("{id_or_handle}", &encode(handle));
+    ask(shop, context, headers, (Method::PUT, &path), body).await
 }
 
 pub(super) async fn write(

@@ -278,12 +278,7 @@ async fn send_code(
             Bytes::from(body),
         )
         .await?;
-    if answer.status.is_success() {
-        // The previous version of `accounts` says nothing, and has only short codes.
-        Ok(serde_json::from_slice(&answer.body).unwrap_or(StartResponse { digits: SHORT_CODE }))
-    } else {
-        Err(forms::problem_of(&answer))
-    }
+    answer.read()
 }
 
 /// Sends a code, and asks for it.

@@ -78,10 +78,7 @@ pub(super) async fn find(
         Ok(found) => {
             let id = found.id.uuid();
             let link = Link::new(found.token.unwrap_or_default(), form.postal_code);
-            // An `orders` of an earlier release sends only the parcels.
-            if found.tracked.order.is_some() {
-                prefetch::keep(Call::get(link.target(id)), &found.tracked);
-            }
+            prefetch::keep(Call::get(link.target(id)), &found.tracked);
             link.remember(html::see_other(&address(id, &link)), id)
         }
         Err(problem) if matches!(problem.status, 400 | 404 | 429) => {

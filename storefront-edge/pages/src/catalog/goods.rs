@@ -3,24 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use catalog_api::{
-    GoodsRequest, Image, MAX_PRICE_SKUS, PriceQuotes, PricesRequest, Product, paths,
-};
-use futures_util::{StreamExt, stream};
-use http::{HeaderMap, HeaderValue, Method, StatusCode, header};
+use catalog_api::{GoodsRequest, Image, MAX_PRICE_SKUS, paths};
+use http::{HeaderMap, HeaderValue, Method, header};
 use serde::Serialize;
 use storefront_edge_traffic::upstream::{Answer, Repeat};
 use storefront_types::{CallContext, Sku};
 
 use super::fragments::Deadline;
-use crate::{
-    Shop,
-    site::Visit,
-    view::{self, Language},
-};
-
-/// Products that the edge asks for at the same time, if the catalog cannot send all at once.
-const MAX_CONCURRENCY: usize = 8;
+use crate::{Shop, site::Visit};
 
 /// Timeout for the catalog. The page itself waits less.
 const TIMEOUT: std::time::Duration = std::time::Duration::from_millis(500);
@@ -72,19 +62,14 @@ pub(crate) async fn look_up_within(
     found.flatten().unwrap_or_default()
 }
 
-async fn post(
-    shop: &Shop,
-    context: &CallContext,
-    path: &str,
-    body: &impl Serialize,
-) -> Option<Answer> {
+async fn post(shop: &Shop, context: &CallContext, request: &GoodsRequest) -> Option<Answer> {
     let headers = HeaderMap::from_iter([(
         header::CONTENT_TYPE,
         HeaderValue::from_static("application/json"),
     )]);
-    let body = Bytes::from(serde_json::to_vec(body).ok()?);
+    let body = Bytes::from(serde_json::to_vec(request).ok()?);
     let ask = |catalog| {
-        let target = (Method::POST, path);
+        let target = (Method::POST, paths::GOODS);
         shop.upstream
             .call(context, catalog, target, &headers, body.clone(), TIMEOUT)
     };
@@ -102,10 +87,7 @@ async fn ask(shop: &Shop, context: &CallContext, skus: Vec<Sku>) -> Option<Goods
         skus,
         language: Some(language.as_str().to_owned()),
     };
-    let answer = post(shop, context, paths::GOODS, &request).await?;
-    if answer.status == StatusCode::NOT_FOUND {
-        return ask_for_each(shop, context, request.skus, language).await;
-    }
+    let answer = post(shop, context, &request).await?;
     let answer: catalog_api::Goods = serde_json::from_slice(&answer.body).ok()?;
     let good = |good: catalog_api::Good| {
         let shown = Good {
@@ -120,67 +102,4 @@ async fn ask(shop: &Shop, context: &CallContext, skus: Vec<Sku>) -> Option<Goods
         (good.sku.to_string(), shown)
     };
     Some(answer.goods.into_iter().map(good).collect())
-}
-
-/// During an upgrade, an older catalog does not know the request for all products.
-async fn ask_for_each(
-    shop: &Shop,
-    context: &CallContext,
-    skus: Vec<Sku>,
-    language: Language,
-) -> Option<Goods> {
-    let answer = post(shop, context, paths::PRICES, &PricesRequest { skus }).await?;
-    let quotes = serde_json::from_slice::<PriceQuotes>(&answer.body).ok()?;
-    let handles: BTreeSet<String> = quotes
-        .quotes
-        .into_iter()
-        .map(|quote| quote.handle)
-        .collect();
-    let products = stream::iter(handles)
-        .map(async |handle| product(shop, context, &handle, language).await)
-        .buffer_unordered(MAX_CONCURRENCY)
-        .collect::<Vec<_>>()
-        .await;
-    Some(products.into_iter().flatten().flat_map(goods_of).collect())
-}
-
-async fn product(
-    shop: &Shop,
-    context: &CallContext,
-    handle: &str,
-    language: Language,
-) -> Option<Product> {
-    let path = view::product(handle, language);
-    let answer = shop
-        .catalog
-        .fetch(context, &path, &HeaderMap::new())
-        .await
-        .ok()?;
-    serde_json::from_slice(&answer.body).ok()
-}
-
-fn goods_of(product: Product) -> Vec<(String, Good)> {
-    let is_single = product.variants.len() == 1;
-    let good = |variant: &catalog_api::Variant| {
-        let options: Vec<&str> = variant
-            .options
-            .iter()
-            .map(|option| option.value.as_str())
-            .filter(|_| !is_single)
-            .collect();
-        Good {
-            title: product.title.clone(),
-            options: options.join(", "),
-            handle: product.handle.clone(),
-            image: variant.image.as_ref().or(product.images.first()).cloned(),
-            no_shipping: variant.no_shipping,
-            backorder_days: variant.backorder_days,
-            no_withdrawal: product.no_withdrawal,
-        }
-    };
-    product
-        .variants
-        .iter()
-        .map(|variant| (variant.sku.to_string(), good(variant)))
-        .collect()
 }
