@@ -5,7 +5,7 @@ use std::time::Duration;
 use sqlx::{AssertSqlSafe, SqlSafeStr, migrate::MigrateError};
 use storefront_service::database::{self, Pool, PoolLimits};
 
-use crate::category_slugs;
+use crate::upgrade;
 
 /// A server has two pools: one for the search index, and one for everything else.
 const LIMITS: PoolLimits = PoolLimits {
@@ -39,7 +39,7 @@ pub async fn migrate(pool: &Pool) -> Result<(), MigrateError> {
         }
     }
     database::migrate(pool.inner(), migrations).await?;
-    Ok(category_slugs::keep_settings(pool).await?)
+    Ok(upgrade::run(pool).await?)
 }
 
 /// The error of a command or an import for a failed query. Only a transient error is an outage.

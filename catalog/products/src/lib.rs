@@ -2,7 +2,6 @@
 //! crates build on this one.
 
 pub mod backorders;
-mod category_slugs;
 pub mod collections;
 pub mod database;
 pub mod extras;
@@ -10,6 +9,7 @@ pub mod hash;
 pub mod html;
 pub mod kinds;
 pub mod leadership;
+pub mod legacy;
 pub mod option_translations;
 pub mod output;
 pub mod own_fields;
@@ -27,4 +27,5 @@ pub mod shopper;
 pub mod sort;
 pub mod staff_search;
 pub mod store;
+mod upgrade;
 pub mod wakeups;

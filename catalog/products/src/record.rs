@@ -8,6 +8,8 @@ use storefront_types::{Currency, Money, SELLER_PREFIX, SellerId, Sku};
 use time::OffsetDateTime;
 use unicode_normalization::char::is_combining_mark;
 
+use crate::legacy::former_slug;
+
 /// PostgreSQL and the search index store this as JSON. An import merges it into the stored JSON, so
 /// fields that exports lack are omitted while they have their default.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -280,7 +282,7 @@ fn is_of_word(c: char) -> bool {
 }
 
 /// The words of a name, with hyphens between them.
-fn hyphenated(name: &str, is_of_word: fn(char) -> bool) -> String {
+fn hyphenated(name: &str) -> String {
     let words = name.split(|c: char| !is_of_word(c));
     let words = words.filter(|word| !word.is_empty());
     words.map(str::to_lowercase).collect::<Vec<_>>().join("-")
@@ -303,7 +305,7 @@ pub fn slug(path: &[&str]) -> String {
             }
             last = c;
         }
-        match hyphenated(&spelled, is_of_word) {
+        match hyphenated(&spelled) {
             // A name such as an emoji has only the numbers of its signs.
             words if words.is_empty() => {
                 let signs = name.chars().filter(|c| !c.is_whitespace());
@@ -314,13 +316,6 @@ pub fn slug(path: &[&str]) -> String {
         }
     };
     path.iter().map(of_name).collect::<Vec<_>>().join("/")
-}
-
-/// The slug in the first released version, which left out all signs. It leads to the category as
-/// long as no other one has it.
-pub fn former_slug(path: &[&str]) -> String {
-    let plain = |name: &&str| hyphenated(name, char::is_alphanumeric);
-    path.iter().map(plain).collect::<Vec<_>>().join("/")
 }
 
 #[cfg(test)]
@@ -353,6 +348,5 @@ mod tests {
         ] {
             assert_eq!(slug(&[name]), expected);
         }
-        assert_eq!(former_slug(&["Books", "C++"]), "books/c");
     }
 }

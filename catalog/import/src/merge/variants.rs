@@ -3,7 +3,7 @@
 use std::collections::HashSet;
 
 use catalog_api::messages;
-use catalog_products::record::VariantRecord;
+use catalog_products::{legacy, record::VariantRecord};
 use storefront_types::{Message, Sku};
 use texts::clean;
 
@@ -30,11 +30,10 @@ impl Merger<'_> {
         // Only their options tell variants apart that share a SKU.
         let is_clear = |sku: &&str| listed.values.is_empty() || self.is_own_sku(sku);
         if let Some(sku) = listed.sku.as_deref().filter(is_clear) {
-            // An earlier version stored the apostrophe that spreadsheets put before numbers.
             let is_it = |variant: &VariantRecord| {
                 variant.original_sku.as_deref() == Some(sku)
                     || variant.sku.as_str() == sku
-                    || variant.sku.as_str().strip_prefix('\'') == Some(sku)
+                    || legacy::is_quoted_sku(variant.sku.as_str(), sku)
             };
             if let Some(at) = known.iter().position(is_it) {
                 return Ok(Target::Known(at));

@@ -5,7 +5,8 @@
 use std::collections::HashMap;
 
 use catalog_products::{
-    record::{ProductRecord, former_slug, slug},
+    legacy::former_slug,
+    record::{ProductRecord, slug},
     sales::SalePrices,
 };
 use orders_api::Sale;
@@ -44,7 +45,7 @@ pub(crate) struct FacetValues {
     /// Number of the category above; 0 for other values.
     parents: Vec<u32>,
     numbers: HashMap<String, u32>,
-    /// Categories by the slugs that they had in the first released version.
+    /// Categories by their [`former_slug`].
     by_former_slug: HashMap<String, u32>,
 }
 

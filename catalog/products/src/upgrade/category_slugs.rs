@@ -1,21 +1,19 @@
-//! Migrates the names, position and boost of categories whose slug has changed. The first release
-//! dropped all symbols from slugs, so `R&D` was `r-d`.
-//!
-//! The first released version left out all signs, so `R&D` had the address `r-d`.
+//! Copies the names, position and boost of each category from its [`former_slug`] to its slug.
 
 use serde_json::{Map, Value};
 use sqlx::types::Json;
 use storefront_service::database::Pool;
 
 use crate::{
-    record::{category_path, former_slug, slug},
+    legacy::former_slug,
+    record::{category_path, slug},
     store::{BOOSTS, SHOP},
 };
 
 /// The lists by address in the shop's profile and in the boosts.
 const LISTS: [&str; 2] = ["categories", "category_order"];
 
-/// Copies the settings once. The old entries stay for catalogs that are not updated yet.
+/// Copies the settings once. The old entries stay, because another category can have that slug.
 pub(crate) async fn keep_settings(pool: &Pool) -> Result<(), sqlx::Error> {
     let mut sql = pool.begin().await?;
     let find = "select name, content from search_setting
