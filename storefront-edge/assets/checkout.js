@@ -69,7 +69,7 @@
     return { box, goods: box?.closest("label").nextElementSibling?.textContent };
   };
 
-  // A digest of the lines and codes on a page. The pages of an older edge have none.
+  // A digest of the lines and codes on a page. A merchant's own page may have none.
   const contents = (root) => root.querySelector("[name=seen]")?.value.split("~")[1];
 
   // The texts with numbers that an update leaves as they are, without messages and the address. A merchant's own page may have a total among them.

@@ -1,5 +1,5 @@
-//! The job that stores those files in PostgreSQL that only the folder has. They come from an older
-//! catalog, from the `pictures.tar` of a backup, or from commits that PostgreSQL has lost.
+//! The job that stores those files in PostgreSQL that only the folder has. They come from the
+//! `pictures.tar` of a backup, from commits that PostgreSQL has lost, or from an older data folder.
 
 use std::{io, path::Path, sync::Arc, time::Duration};
 
@@ -14,7 +14,7 @@ use crate::{
     names,
 };
 
-/// An older catalog can write to a shared folder at any time.
+/// An operator can unpack a backup into the folder at any time.
 const SCAN_INTERVAL: Duration = Duration::from_secs(10 * 60);
 
 /// Pause after an error, and while a standby lags.

@@ -1,5 +1,5 @@
 //! Reads the dimensions of a stored file, and the tone of a logo. They come from the file itself, so
-//! the images of every release have them.
+//! every image has them.
 
 use std::io::Cursor;
 

@@ -89,8 +89,7 @@ impl HttpConnector for StoreClient {
 #[derive(Clone)]
 pub struct ImageStore {
     store: Arc<dyn ObjectStore>,
-    /// The whole bucket, if `store` is a folder of it. The first release ignored the folder, so its
-    /// images are there.
+    /// The whole bucket, if `store` is a folder of it. Older images are at its root.
     bucket: Option<Arc<dyn ObjectStore>>,
     /// Set if `store` is a folder that caches PostgreSQL.
     cache: Option<Arc<Cache>>,
@@ -225,7 +224,6 @@ impl ImageStore {
             let inserted = cache.database.insert(&files, origin).await;
             inserted.map_err(database_error)?;
         }
-        // Older catalogs that share the folder look only there.
         for file in files {
             let path = ObjectPath::from(file.name);
             let stored = self.store.put(&path, file.content.into()).await;
@@ -270,7 +268,7 @@ impl ImageStore {
                 continue;
             };
             match bucket.delete(&path).await {
-                // With access only to the folder, the first release stored no images at all.
+                // With access only to the folder, the shop has no images at the root.
                 Ok(())
                 | Err(
                     object_store::Error::NotFound { .. }

@@ -80,14 +80,14 @@ pub(crate) struct Remark {
 #[derive(Serialize, ToSchema)]
 struct ImportReason {
     reason: String,
-    /// `reason` with its code. Reports of earlier releases lack it.
+    /// `reason` with its code. Absent in older reports.
     message: Option<Message>,
 }
 
 #[derive(Serialize, ToSchema)]
 struct ImportText {
     text: String,
-    /// `text` with its code. Reports of earlier releases lack it.
+    /// `text` with its code. Absent in older reports.
     message: Option<Message>,
 }
 

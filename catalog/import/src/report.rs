@@ -56,7 +56,7 @@ pub(crate) struct RefusedRow {
     refused: Refused,
 }
 
-/// What an import of products does. A report of an earlier release has fewer fields.
+/// What an import of products does. Older reports have fewer fields.
 #[derive(Debug, Default, Serialize, ToSchema)]
 #[serde(default)]
 #[schema(as = ProductImportReport)]

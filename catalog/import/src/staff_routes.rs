@@ -66,7 +66,7 @@ struct ProductImport {
     upload: Option<Uuid>,
 }
 
-/// Every release gives an upload a UUIDv7.
+/// The id of an upload is a UUIDv7.
 fn time_of(upload: Uuid) -> Option<OffsetDateTime> {
     let (seconds, nanos) = upload.get_timestamp()?.to_unix();
     Some(OffsetDateTime::UNIX_EPOCH + Duration::new(seconds, nanos))

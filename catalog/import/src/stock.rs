@@ -57,7 +57,7 @@ impl Stock {
     ) -> anyhow::Result<()> {
         match self {
             Self::Nowhere => {}
-            // An older import made such SKUs. The inventory would refuse the units of the whole file.
+            // Older products can have such SKUs. The inventory would refuse the units of the whole file.
             _ if sku.is_redemption() => {}
             Self::File(_) if units.total == 0 => {}
             Self::File(file) if is_on_sale => file.write(sku, units)?,

@@ -1,7 +1,7 @@
 //! Collections: saved product queries. A product's own tags or category decide whether it belongs to
 //! one, so the purge of a product covers its collections.
 //!
-//! Each is a row of `search_setting`, which the index writer watches, and released versions skip.
+//! Each is a row of `search_setting`, which the index writer watches.
 
 use std::collections::BTreeMap;
 

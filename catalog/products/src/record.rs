@@ -81,8 +81,7 @@ pub struct VariantRecord {
     pub barcode: Option<String>,
     #[serde(default, skip_serializing_if = "Supply::is_counted")]
     pub supply: Supply,
-    /// Most units that the shop sells before it has them. `None`: no limit, and no tracking. Released
-    /// versions read the same three facts from it, `supply` and `no_shipping`.
+    /// Most units that the shop sells before it has them. `None`: no limit, and no tracking.
     #[serde(
         rename = "in_advance",
         default,
@@ -92,8 +91,7 @@ pub struct VariantRecord {
     /// Working days from the order until backordered units are ready.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub backorder_days: Option<u32>,
-    /// Needs no shipping although it is not digital, such as a seat in a course. It is no
-    /// kind of `supply`, so that released versions still read the variant and count it.
+    /// Needs no shipping although it is not digital, such as a seat in a course.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub no_shipping: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]

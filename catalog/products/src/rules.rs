@@ -1,6 +1,6 @@
 //! Product validation. The form, the API and the import all call [`violations`]. Pure.
 //!
-//! Earlier versions imported products beyond these limits. [`repair`] brings them back, so that
+//! Older rows can be beyond these limits. [`repair`] brings them back, so that
 //! they can be shown and edited.
 
 use std::{collections::BTreeSet, fmt};
@@ -174,7 +174,7 @@ fn is_price(amount: i64) -> bool {
 }
 
 /// Returns whether the variants have their own prices in several currencies. Nobody can create such
-/// a product, but earlier versions imported them.
+/// a product, but older rows can have one.
 pub fn mixes_currencies(product: &ProductRecord) -> bool {
     let prices = product.variants.iter().filter_map(|variant| variant.price);
     let currencies: BTreeSet<_> = prices.map(|price| price.currency()).collect();

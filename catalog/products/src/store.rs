@@ -49,7 +49,7 @@ pub const FRONT_END: &str = "front-end";
 pub const PRICE_RULES: &str = "price-rules";
 
 /// The `content_hash` of each product that no import has archived. The column is empty for the
-/// others. Only the first released version reads more from it, and writes the product again.
+/// others.
 const NOT_MISSING: &[u8] = &[1];
 
 /// The shop's own settings, such as its languages and categories.
@@ -358,7 +358,7 @@ pub async fn sellers<'a>(
 
 /// Gives up the SKUs that products sold until now.
 pub async fn release_skus(sql: &mut PgConnection, products: &[Uuid]) -> Result<(), sqlx::Error> {
-    // Digital goods that an earlier release put on sale have no `sku_kind` yet.
+    // Older digital goods have no `sku_kind` yet.
     let release = "with stored as (
              select variant ->> 'sku' as sku, variant ->> 'supply' as supply
              from product, jsonb_array_elements(content -> 'variants') as variant where id = any($1)),

@@ -581,7 +581,7 @@ async fn a_category_keeps_its_names_and_position_under_a_new_address() {
     let settings = json!({"categories": {"r-d": {"de": "Labor"}}, "category_order": {"r-d": 3}});
     std::fs::write(&shop, settings.to_string()).unwrap();
     database.set_shop(&shop);
-    // The first released version stored them.
+    // Older rows have them.
     let sql = sqlx::PgPool::connect(&database.url).await.unwrap();
     sqlx::query("update search_setting set has_current_addresses = false")
         .execute(&sql)

@@ -105,7 +105,7 @@ async fn uploaded_images_become_the_brand_and_a_logo_stays_transparent() {
     })
     .await;
 
-    // Released versions refuse a profile with unknown fields.
+    // The profile has only the logo.
     let profile = server.read("/v1/shop").await;
     assert_eq!(profile["logo"], brand["logo"]);
     assert!(profile.get("icon").is_none() && profile.get("banner").is_none());

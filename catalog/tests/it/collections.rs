@@ -112,7 +112,7 @@ async fn a_collection_follows_its_products_in_every_region_and_without_postgresq
 }
 
 #[tokio::test]
-async fn staff_arrange_the_shop_and_its_profile_stays_as_released() {
+async fn staff_arrange_the_shop_and_its_profile_gets_no_new_fields() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
     let staff = server.staff(&[Permission::Content]);

@@ -14,7 +14,7 @@ async fn settings(server: &Server) -> FrontEndSettings {
 }
 
 #[tokio::test]
-async fn origins_need_the_permission_for_keys_and_stay_out_of_the_released_profile() {
+async fn origins_need_the_permission_for_keys_and_stay_out_of_the_profile() {
     let database = Database::create().await;
     let server = Server::start(&database).await;
     let editor = server.staff(&[Permission::Content]);

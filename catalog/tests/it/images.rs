@@ -84,7 +84,6 @@ async fn an_accepted_image_is_served_by_other_catalogs_and_outlives_its_folder()
     let second = Server::start(&database).await;
     for path in ["shop/pictures", "shop/images/logo"] {
         let src = add_as_staff(&first, path).await;
-        // An older catalog would look only there.
         assert!(cached(&first).contains(&src));
         let served = second.get(&src).await.expect(200);
         assert_eq!(served.bytes, first.get(&src).await.bytes);
@@ -143,7 +142,7 @@ async fn invented_names_cause_few_queries() {
 }
 
 #[tokio::test]
-async fn the_complete_files_of_an_older_catalog_reach_all_others() {
+async fn the_complete_files_of_one_folder_reach_all_catalogs() {
     let database = Database::create().await;
     let png = black_png(40, 20);
     let files = [(logo(1), png.clone()), (logo(2), png[..40].to_vec())];
@@ -207,7 +206,7 @@ async fn an_erased_image_leaves_all_caches_and_no_old_folder_brings_it_back() {
     until("one image", async || saw(cached(&second)).len() == 3).await;
     second.get(&src).await.expect(404);
 
-    // This is how an older catalog erases the other account.
+    // An erasure of the other account that leaves its files.
     sql.execute("delete from review_picture").await.unwrap();
     let restored = start_with_files(&database.url, &backup).await;
     restored.run_job(BACKFILL).await;

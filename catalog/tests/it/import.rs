@@ -124,7 +124,7 @@ async fn prices_without_a_currency_have_that_of_the_shop() {
     assert_eq!(import("e", &[]), "EUR");
 }
 
-/// Stores an import as the first released version left it, when it could not finish it.
+/// Stores an unfinished import as an older row.
 async fn store_stuck_import(database: &Database, currency: &str, file: &str) {
     let mut sql = <sqlx::PgConnection as sqlx::Connection>::connect(&database.url)
         .await
@@ -178,7 +178,7 @@ async fn a_stored_product_beyond_the_limits_neither_closes_lists_nor_resists_cha
     let mut sql = <sqlx::PgConnection as sqlx::Connection>::connect(&database.url)
         .await
         .unwrap();
-    // The first released version stored such texts if a quotation mark was missing.
+    // Older rows have such texts if a quotation mark was missing.
     let swallow = "with changed as (
              update product set content = content || jsonb_build_object('title', text, 'vendor', text, 'description', text)
              from (select repeat(E'lamp,Lamp,10.00\\n', 100000) as text) as rows returning id),

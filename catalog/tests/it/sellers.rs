@@ -171,7 +171,7 @@ async fn each_sku_belongs_to_the_owner_of_its_product() {
     let server = Server::start(&database).await;
     let [owner, oilmill, _] = people(&server);
     let own = owner.post("products", oil()).await.json();
-    // The first release stored any SKU.
+    // Older rows can have any SKU.
     let mut sql = PgConnection::connect(&database.url).await.unwrap();
     let rename =
         "update product set content = jsonb_set(content, '{variants,0,sku}', '\"seller:old:1\"')";

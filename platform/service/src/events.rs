@@ -127,7 +127,7 @@ impl EventStream {
         let mut events = Vec::new();
         let mut last = position;
         for entry in entries {
-            // Replayed events have no places, and neither have those of older versions.
+            // Replayed events have no places, and neither have older entries.
             let place = |name: &str| entry.get::<String>(name)?.parse::<Place>().ok();
             let previous = place("previous");
             if previous.is_some_and(|previous| previous != last.place) {

@@ -53,7 +53,7 @@ impl Jobs {
         }
     }
 
-    /// Also counts restarts under a name that a service has released.
+    /// Also counts restarts under a name of the service's own.
     pub fn with_restart_counter(mut self, name: &'static str) -> Self {
         self.restart_counters.push(name);
         self

@@ -230,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn released_urls_keep_their_ports() {
+    fn each_url_has_its_default_port() {
         for (text, port) in [
             ("smtp://mail.example", 25),
             ("smtp://joe:secret@mail.example", 25),

@@ -396,7 +396,7 @@ mod tests {
         }
     }
 
-    /// Accounts and orders of a released shop have these numbers, and are found by them.
+    /// Stored accounts and orders have these numbers, and are found by them.
     #[test]
     fn stored_numbers_stay_as_they_are() {
         for stored in [

@@ -74,8 +74,8 @@ impl Permission {
 
 /// Writes permissions as two lists, for `#[serde(flatten, with = "permission_lists")]`.
 ///
-/// The first release refuses a token whose `permissions` has a name that it does not know. So later
-/// permissions are in `more_permissions`, and the dashboard keeps working during an upgrade.
+/// Tokens and the admin API have a fixed set of names in `permissions`, and all others in
+/// `more_permissions`.
 pub mod permission_lists {
     use std::collections::BTreeSet;
 

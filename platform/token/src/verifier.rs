@@ -267,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_release_reads_tokens_of_owners_and_refuses_those_of_sellers() {
+    fn a_token_has_two_lists_of_permissions_and_names_its_seller() {
         let keys = TestKeys::new();
         let content = |token: &str| -> serde_json::Value {
             decode(token.split('.').nth(1).unwrap()).unwrap()

@@ -48,7 +48,7 @@ impl Message {
         Self { text, ..self }
     }
 
-    /// Gives a text its code back, where a released type or column holds one of a few fixed
+    /// Gives a text its code back, where a type or column holds one of a few fixed
     /// messages as a plain string.
     pub fn among(text: &str, candidates: impl IntoIterator<Item = Self>) -> Self {
         let found = candidates.into_iter().find(|known| known.text == text);

@@ -22,7 +22,7 @@ pub fn get<'a>(headers: &'a HeaderMap, name: &str) -> Option<&'a str> {
 
 /// A cookie for the whole shop that scripts cannot read. A `max_age` of zero removes it.
 ///
-/// The value is not percent-encoded, because scripts and older edges read it as it is. It must not
+/// The value is not percent-encoded, because scripts read it as it is. It must not
 /// contain `;`.
 pub fn build<'c>(
     name: impl Into<Cow<'c, str>>,

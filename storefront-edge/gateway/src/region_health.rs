@@ -37,7 +37,7 @@ impl RegionHealth {
     fn of(shop: &Storefront) -> Self {
         let instances = shop.orders.iter();
         let instances = instances.map(|at| shop.upstream.health(&at.address));
-        // An earlier release has no report, and counts as selling.
+        // An instance counts as selling until its first report.
         let reports: Vec<Report> = instances
             .filter(|health| !health.looks_bad())
             .map(|health| {

@@ -10,7 +10,7 @@ use std::sync::{
 use bytes::Bytes;
 use catalog_api::Category;
 
-/// Categories that the header and the home page of a merchant's older theme have room for.
+/// Categories that the header and the home page of a theme without menus have room for.
 pub(crate) const TOP: usize = 5;
 
 /// Separates the names in a product's category.

@@ -205,7 +205,7 @@ impl CheckoutForm {
             return true;
         }
         let shown = self.shown();
-        // A released edge made this form, and may have bought with it. `orders` returns that order,
+        // A form without `seen` names no other quotes. `orders` returns its order if it has one,
         // and otherwise refuses the quote of another payment method.
         if shown.digest.is_none() {
             return self.quote_id.is_some();

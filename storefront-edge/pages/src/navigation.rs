@@ -30,7 +30,7 @@ const MAX_HEADER_CATEGORIES: usize = 100;
 
 #[derive(Debug, Default, PartialEq, Eq)]
 pub(crate) struct ShopContent {
-    /// `None` from a catalog of an older version.
+    /// `None` until a catalog has sent one.
     layout: Option<Layout>,
     pub(crate) collections: Vec<Collection>,
 }

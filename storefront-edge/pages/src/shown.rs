@@ -1,8 +1,7 @@
 //! What a checkout page showed, as its form sends it back in the field `seen`. Pure.
 //!
-//! The field is `PRICE~DIGEST~QUOTES~CONTENTS~NONCE`. It is one field, because the themes of all
-//! releases send it and would drop a new one. A released edge writes only `PRICE`. It finds no total
-//! in the longer field, and so asks the shopper to confirm another payment method.
+//! The field is `PRICE~DIGEST~QUOTES~CONTENTS~NONCE`. It is one field, because merchants' themes
+//! send it and would drop a new one. A theme may also lack it, and an older cookie has only `PRICE`.
 
 #![cfg_attr(not(test), deny(clippy::disallowed_methods))]
 
@@ -86,12 +85,12 @@ impl Contents {
 pub(crate) struct Shown {
     /// See [`cost::seen`]. Empty on a page without a price.
     pub(crate) price: String,
-    /// Of the contents. `assets/checkout.js` compares it. `None` in a form of a released edge.
+    /// Of the contents. `assets/checkout.js` compares it. `None` if the field lacks it.
     pub(crate) digest: Option<String>,
     /// The quote id for each payment method at this price.
     quotes: Vec<(PaymentMethod, String)>,
     contents: Option<Contents>,
-    /// Tells a resent form from the same entries on a later page. `None` in a form of a released edge.
+    /// Tells a resent form from the same entries on a later page. `None` if the field lacks it.
     nonce: Option<Uuid>,
 }
 
@@ -228,7 +227,7 @@ mod tests {
     }
 
     #[test]
-    fn the_field_keeps_everything_and_that_of_a_release_stays_as_it_is() {
+    fn the_field_keeps_everything_and_a_bare_price_stays_as_it_is() {
         let shown = Shown {
             price: "EUR.1.2".to_owned(),
             quotes: vec![
@@ -238,10 +237,10 @@ mod tests {
             ..Shown::of(&cart(&["RED"], "Grüße ~ 10%"), None, NONCE)
         };
         assert_eq!(Shown::parse(&shown.to_string()), shown);
-        let released = Shown::parse("EUR.1.2");
-        assert_eq!(released.digest, None);
-        assert_eq!(released.key_for(b"{}"), None);
-        assert_eq!(released.to_string(), "EUR.1.2");
+        let bare = Shown::parse("EUR.1.2");
+        assert_eq!(bare.digest, None);
+        assert_eq!(bare.key_for(b"{}"), None);
+        assert_eq!(bare.to_string(), "EUR.1.2");
     }
 
     #[test]

@@ -383,7 +383,7 @@ async fn a_form_keeps_its_key_until_it_is_refused() {
         assert_ne!(guest.key(), key, "{kind}");
     }
 
-    // The form of a released edge has no nonce.
+    // A form without `seen` has no nonce.
     let asked = guest.asked();
     guest.buy(&format!("{ADDRESS}&contact=a%40b.example")).await;
     assert_eq!(guest.asked(), asked + 1);

@@ -117,10 +117,10 @@ async fn the_business_details_make_a_contact_page_unless_the_merchant_has_one() 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_released_theme_still_shows_its_home_page() {
+async fn a_theme_with_fixed_sections_shows_its_home_page() {
     let theme = tempfile::tempdir().unwrap();
     let write = |name: &str, text: &str| std::fs::write(theme.path().join(name), text).unwrap();
-    write("home.html", include_str!("released_home.html"));
+    write("home.html", include_str!("fixed_sections_home.html"));
     write("shop.css", ".cats{display:flex}");
     let folder = theme.path().to_string_lossy().into_owned();
     let shop = Shop::start(NOBODY, &["--theme", &folder]).await;

@@ -197,7 +197,7 @@ async fn a_theme_replaces_templates_texts_and_colors() {
     assert_eq!(shop.page(style).await.text, "body{color:red}");
 }
 
-/// A theme of an older version lacks the macros that the built-in pages have got since.
+/// A merchant's `macros.html` may lack some that the built-in pages call.
 #[tokio::test(flavor = "multi_thread")]
 async fn built_in_pages_find_the_macros_that_a_theme_lacks() {
     let theme = tempfile::tempdir().unwrap();

@@ -50,7 +50,7 @@ pub(crate) struct Scripted {
     pub(crate) address: String,
     asked: Arc<Mutex<Vec<Asked>>>,
     script: Arc<Mutex<Script>>,
-    /// `None`: the service is of an earlier release.
+    /// `None`: probes get `404`.
     report: Arc<Mutex<Option<Report>>>,
     /// Probes wait while this is locked.
     pub(crate) probes: Arc<tokio::sync::Mutex<()>>,

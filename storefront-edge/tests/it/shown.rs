@@ -1,5 +1,5 @@
-//! A checkout page has the lines of the quote that its form names: after an error, with a merchant's
-//! theme, and during an upgrade.
+//! A checkout page has the lines of the quote that its form names: after an error, and with a
+//! merchant's theme.
 
 use std::sync::{Arc, Mutex};
 
@@ -141,10 +141,10 @@ async fn a_page_that_keeps_its_quote_keeps_its_lines() {
         assert!(!page.contains("BLUE"), "{page}");
         assert!(page.contains("Buy now for $43.00"), "{page}");
     }
-    // The form of a released edge does not say what its lines were.
+    // A form with only the price in `seen` does not say what its lines were.
     shop.cart_has(Some("BLUE"));
-    let released = form.split('~').next().unwrap();
-    let page = shop.submit("/checkout", released, "document").await;
+    let bare = form.split('~').next().unwrap();
+    let page = shop.submit("/checkout", bare, "document").await;
     assert!(!page.text.contains("BLUE"), "{page}");
     page.has("Buy now for $43.00");
 }
@@ -159,7 +159,7 @@ async fn a_page_without_a_price_buys_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_script_of_a_release_gets_no_quote_for_other_lines() {
+async fn an_update_gets_no_quote_for_other_lines() {
     let shop = Shop::start(&[]).await;
     let form = shop.form().await;
     let leads_to = async |form| {
@@ -169,8 +169,8 @@ async fn the_script_of_a_release_gets_no_quote_for_other_lines() {
     assert_eq!(leads_to(&form).await, "/checkout/update");
     shop.cart_has(Some("BLUE"));
     assert_eq!(leads_to(&form).await, "/checkout?changed");
-    let released = form.split('~').next().unwrap();
-    assert_eq!(leads_to(released).await, "/checkout");
+    let bare = form.split('~').next().unwrap();
+    assert_eq!(leads_to(bare).await, "/checkout");
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -178,7 +178,7 @@ async fn the_script_compares_the_lines_where_the_edge_does_not() {
     let shop = Shop::start(&[]).await;
     tokio::task::block_in_place(|| {
         let mut page = shop.open();
-        // The edge then answers with a page, as it does over plain HTTP, and as released ones do.
+        // The edge then answers with a page, as it does over plain HTTP.
         page.run("{ const send = fetch; window.fetch = (url, request) => (request.body.delete('cart_id'), send(url, request)) }");
         shop.cart_has(Some("BLUE"));
         page.run("document.querySelector('[value=express]').click()");

@@ -4,7 +4,7 @@ use std::{collections::BTreeSet, fs, path::Path};
 
 use orders_api::OrderStatus;
 
-/// Released templates use these texts, and merchants' themes have copies of those.
+/// Only merchants' own templates use these texts.
 const FOR_OLDER_THEMES: &[&str] = &["home-small"];
 
 /// Name and content of the files in a folder of this crate.

@@ -201,7 +201,7 @@ async fn a_refused_return_keeps_its_reason() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn addresses_of_the_first_release_lead_to_clean_ones() {
+async fn urls_with_the_proof_lead_to_clean_ones() {
     let shop = start().await;
     let clean = shop.url(&track());
     let browser = stranger(&shop);

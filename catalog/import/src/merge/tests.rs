@@ -31,7 +31,7 @@ fn a_product_has_one_currency() {
             .text
             .contains("prices in USD and EUR")
     );
-    // The first released version stored such products.
+    // Older rows have such products.
     let mut shop = vec![mixed.record];
     shop[0].title = "Stockings".to_owned();
     assert_eq!(merged(file, &shop)[0].refused, []);

@@ -113,7 +113,7 @@ pub async fn count(sql: &mut PgConnection) -> Result<i64, sqlx::Error> {
 }
 
 /// Returns a SKU with the reserved beginning that the shop has stored for its own goods, and the
-/// title of its product. Earlier versions allowed this.
+/// title of its product. Older rows can have one.
 pub async fn reserved_sku(sql: &mut PgConnection) -> Result<Option<(String, String)>, sqlx::Error> {
     // The index of words finds the few candidates among all products.
     let find = "select variant ->> 'sku', left(content ->> 'title', 100) from product, jsonb_array_elements(content -> 'variants') as variant

@@ -201,7 +201,7 @@ pub(crate) fn redirect_key(source: &str) -> u64 {
 }
 
 /// The key of the products with a tag. Like [`extras_key`], no name has it. A field of its own would
-/// change the schema, and released catalogs could not open a copy of the index.
+/// change the schema, and a catalog cannot copy an index with another schema.
 pub(crate) fn tag_key(tag: &str) -> u64 {
     hash(&[&[0xfd], folded_tag(tag).as_bytes()].concat())
 }

@@ -469,7 +469,7 @@ impl Snapshot {
         if let Some(entry) = document.get_all(self.fields.stored).nth(1) {
             return serde_json::from_slice(entry.as_bytes()?).ok();
         }
-        // The first released version wrote this index.
+        // The entry is absent in an older index, which serves until it is rebuilt.
         Some(SitemapProduct {
             handle: self.product(address)?.content.handle,
             handles: BTreeMap::new(),

@@ -2,7 +2,7 @@
 //!
 //! The column has the key of each SKU. For several variants, [`END_OF_KEYS`] follows, and then the
 //! prices and the option values of each, both after their number. A column of their own would change
-//! the schema, and a released catalog could not copy the index.
+//! the schema, and a catalog cannot copy an index with another schema.
 
 use std::ops::Range;
 
@@ -74,7 +74,7 @@ pub(crate) struct Variants<'a> {
 }
 
 impl<'a> Variants<'a> {
-    /// `None` for a product with one variant, and in the index of an older version.
+    /// `None` for a product with one variant, and in an older index.
     pub(super) fn of(column: &'a Column<u64>, document: DocId) -> Option<Self> {
         let values = &*column.values;
         let rows = column.index.value_row_ids(document);

@@ -72,7 +72,7 @@ async fn pictures_are_in_the_folder_of_the_bucket_and_an_outage_is_no_missing_pi
     let programs = from_conda(&["seaweedfs"]);
     let folder = tempfile::tempdir().unwrap();
     let store = seaweedfs(&programs.path().join("env/bin/weed"), folder.path());
-    // The first release stored its images at the top of the bucket.
+    // Older images are at the root of the bucket.
     let store_old_image = async || {
         let old = store.files.request(Method::PUT, "old-1600.jpg").body("old");
         old.try_send().await.is_ok_and(|old| old.is_success())

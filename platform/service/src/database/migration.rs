@@ -63,7 +63,7 @@ async fn apply(
 ) -> Result<(), MigrateError> {
     let turn = answered(turn_timeout + CONNECT_LIMIT, async {
         limit_waits(connection, turn_timeout).await?;
-        // Instances of every release take this lock.
+        // All instances take sqlx's lock, whatever their version is.
         connection.lock().await?;
         limit_waits(connection, TABLE_LOCK_TIMEOUT).await
     });

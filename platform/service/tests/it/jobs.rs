@@ -25,7 +25,7 @@ async fn a_job_reports_each_kind_of_failure_and_goes_on() {
     let metrics = install_metrics().unwrap();
     let running = start().await;
     let fault = Arc::new(Mutex::new("none"));
-    let mut jobs = Jobs::new(&running.readiness).with_restart_counter("released_total");
+    let mut jobs = Jobs::new(&running.readiness).with_restart_counter("own_total");
     jobs.start("hourly", "it is late", &fault, |fault, job| async move {
         let pass = || async {
             let fault = *fault.lock().unwrap();
@@ -65,7 +65,7 @@ async fn a_job_reports_each_kind_of_failure_and_goes_on() {
     for name in [
         "background_failures_total",
         "background_restarts_total",
-        "released_total",
+        "own_total",
         "background_last_success_timestamp_seconds",
     ] {
         let (_, value) = metrics

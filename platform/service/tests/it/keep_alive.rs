@@ -30,6 +30,6 @@ async fn a_client_leaves_an_idle_connection_seconds_before_the_service_closes_it
     };
     let first = connection_after(0).await;
     assert_eq!(connection_after(20).await, first);
-    // Released services close it after 30 s.
+    // A service may close it after 30 s.
     assert_ne!(connection_after(26).await, first);
 }

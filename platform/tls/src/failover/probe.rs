@@ -57,7 +57,7 @@ pub async fn probe_instance(
     }
 }
 
-/// `None` if the instance fails. An earlier release responds without a report.
+/// `None` if the instance fails. `Some(None)` if it responds without a report.
 async fn ask(http: &HttpClient<Full<Bytes>>, address: &str) -> Option<Option<Report>> {
     let request = Request::get(format!("http://{address}{REPORT_PATH}"));
     let response = http.send(request.body(Full::default()).ok()?).await.ok()?;

@@ -255,7 +255,7 @@ pub(super) fn why_not(problem: &Problem) -> Option<Text> {
         (ProblemType::UnknownSku, _) => "cart-sold-no-more",
         (ProblemType::InvalidRequest, Some(refusal)) => return Some(why_refused(refusal)),
         (ProblemType::InvalidRequest, _) if is_quantity(problem) => "cart-wrong-quantity",
-        // An `orders` of an older version gives no reason.
+        // A reason that this edge does not know.
         (ProblemType::InvalidRequest, _) => "cart-buy-first",
         _ => return None,
     };

@@ -384,7 +384,7 @@ async fn page_of(
         }
         form = form.for_page(&cart, priced.as_ref().ok());
         let now = form.shown();
-        // The scripts of released versions do not compare the lines, but they follow a redirect.
+        // A partial update would put the new quote beside the old lines.
         if feedback.is_partial && before.digest != now.digest {
             return match before.digest {
                 Some(_) => html::see_other(&format!("/checkout?{CHANGED}")),
@@ -503,7 +503,7 @@ async fn buy_if_complete(
 }
 
 /// The new quote in a refusal, unless the page needs a better one: it names no quotes for other
-/// payment methods, and a released `orders` replaces the chosen shipping methods by the cheapest.
+/// payment methods, and it counts only if it has the chosen shipping methods.
 /// After a fallback, a better one would wait for the quote hook again.
 fn quote_of(problem: &Problem, form: &CheckoutForm) -> Option<CheckoutQuote> {
     let new: QuoteResponse = member(problem, "quote")?;

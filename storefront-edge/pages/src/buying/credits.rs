@@ -6,7 +6,7 @@ use orders_api::{Order, RefundBreakdown, RefundItem, RefundRow, ReturnWindow, St
 use serde::{Deserialize, Serialize};
 use storefront_types::{Money, Sku};
 
-/// An answer of `orders` about one order. Older instances send no breakdowns.
+/// An answer of `orders` about one order.
 #[derive(Deserialize)]
 pub(super) struct WithRefunds<T> {
     #[serde(flatten)]

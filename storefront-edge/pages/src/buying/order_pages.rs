@@ -140,7 +140,7 @@ pub(super) struct Proof {
     /// Not empty on the page of a guest.
     #[serde(default)]
     link: String,
-    /// Themes of the first release send the proof itself.
+    /// A merchant's own form may send the proof itself.
     #[serde(flatten)]
     sent: Link,
 }

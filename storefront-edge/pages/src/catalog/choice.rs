@@ -52,7 +52,7 @@ pub(super) struct Look {
 pub(super) struct Offer {
     pub(super) label: String,
     pub(super) variant: Variant,
-    /// The shopper's choice, or else the first one in stock. Themes of the first release select it.
+    /// The shopper's choice, or else the first one in stock. A merchant's theme may select it.
     pub(super) is_chosen: bool,
     /// The shopper has chosen it, or there is no other one.
     pub(super) is_wanted: bool,
@@ -69,7 +69,7 @@ pub(super) struct Gone {
 #[derive(Debug, PartialEq, Serialize)]
 pub(super) struct Choice {
     pub(super) rows: Vec<Row>,
-    /// Names of the options in `rows`. Older themes show them as one row of `looks`.
+    /// Names of the options in `rows`. A merchant's theme may show them as one row of `looks`.
     pub(super) look: String,
     pub(super) looks: Vec<Look>,
     /// Name of the option with radio buttons.
@@ -142,7 +142,7 @@ fn divide(product: &Product, pictured: Option<usize>) -> (Vec<usize>, Vec<usize>
     all.partition(|option| Some(*option) != by_button)
 }
 
-/// A variant of the look that a link names. Older links name the value of a single option.
+/// A variant of the look that a link names. A link may also name the value of a single option.
 fn of_look<'a>(variants: &'a [Variant], by_link: &[usize], look: &str) -> Option<&'a Variant> {
     let is_named = |variant: &&Variant| values(variant, by_link) == look;
     let has_value = |variant: &&Variant| variant.options.iter().any(|option| option.value == look);

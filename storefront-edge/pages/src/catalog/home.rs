@@ -157,7 +157,7 @@ pub(super) fn content(
             }
         }
     }
-    // A merchant's older `home.html` has fixed sections, and leaves out the one whose list is empty.
+    // A merchant's `home.html` may have fixed sections, and leave out the one whose list is empty.
     let aisles = match shows_categories(&layout) {
         true => &aisles[..aisles.len().min(TOP)],
         false => &aisles[..0],

@@ -386,7 +386,7 @@ fn list_page(
         .iter()
         .map(|seller| (&seller.value, &seller.label))
         .collect();
-    // As a step of the path, a collection also has its title in a merchant's older template.
+    // As a step of the path, a collection also has its title in a template without `collection`.
     let steps = collection
         .iter()
         .map(|shown| json!({"slug": "", "name": shown.title}));

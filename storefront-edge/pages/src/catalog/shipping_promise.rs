@@ -35,7 +35,7 @@ fn requests(product: &Product, details: &PageDetails) -> Option<[String; 2]> {
     ])
 }
 
-/// `None` if `orders` refuses the request, as released versions do.
+/// `None` if `orders` refuses the request.
 async fn ask(shop: &Shop, context: &CallContext, path: &str) -> Result<Option<Delivery>, Problem> {
     let headers = HeaderMap::new();
     let answer = shop.ask_orders(context, (Method::GET, path), &headers, Bytes::new());

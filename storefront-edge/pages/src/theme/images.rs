@@ -13,7 +13,7 @@ const CAPACITY: usize = 50_000;
 /// Lookups for one page. The longest list has fewer images.
 const MAX_LOOKUPS: usize = 128;
 
-/// Pause after a failed lookup. Catalogs of older versions know no metadata.
+/// Pause after a failed lookup.
 const RETRY: Duration = Duration::from_secs(30);
 
 #[derive(Clone, Copy)]

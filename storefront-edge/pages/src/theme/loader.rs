@@ -34,7 +34,7 @@ struct Pages {
 
 pub struct Theme {
     pub(crate) style: String,
-    /// A merchant's older style sheet would show that menu beside the other one.
+    /// A style sheet without rules for it would show that menu beside the other one.
     pub(crate) has_phone_menu: bool,
     pub(super) assets: Arc<OwnAssets>,
     pub(crate) images: Arc<Images>,

@@ -23,7 +23,7 @@ use super::{
 };
 use crate::{cost, view};
 
-/// Released copies of `home.html` read it. In minor units: $50.00, or ¥5,000.
+/// A merchant's `home.html` may read it. In minor units: $50.00, or ¥5,000.
 const SMALL_PRICE: i64 = 5_000;
 
 /// Search engines show about this much of a description.
@@ -89,7 +89,7 @@ pub(super) fn environment(
     environment.add_global("base", base);
     environment.add_global("direction", phrases.direction());
     environment.add_global("small_price", SMALL_PRICE);
-    // A merchant's older `base.html` puts the shop's name after every title.
+    // A `base.html` without `after_title` puts the shop's name after every title.
     let frame = files.get("base.html");
     let is_name_appended = frame.is_some_and(|text| !text.contains("after_title"));
     environment.add_global("is_name_appended", is_name_appended);

@@ -24,7 +24,7 @@ const WWW: &str = "www.shop.example";
 const SHORT_VALIDITY_S: u64 = 12;
 const DAY_S: u64 = 24 * 60 * 60;
 
-/// The file in which released edges keep one certificate for both domains.
+/// An older file with one certificate for both domains.
 const COMBINED_FILE: &str = "shop.example+admin.shop.example.pem";
 
 fn free_address() -> SocketAddr {
@@ -189,12 +189,12 @@ async fn an_edge_is_ready_but_out_of_dns_until_it_has_the_certificate_of_the_sho
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_released_certificate_serves_until_it_is_due() {
+async fn a_combined_certificate_serves_until_it_is_due() {
     let authority = Authority::start(DAY_S);
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join(COMBINED_FILE);
     let combined = store_combined(&file, 1);
-    let released = fs::read(&file).unwrap();
+    let before = fs::read(&file).unwrap();
     let edge = authority
         .edge(&folder, &[SHOP, ADMIN], authority.http)
         .await;
@@ -204,7 +204,7 @@ async fn a_released_certificate_serves_until_it_is_due() {
         assert!(connect(&edge, domain, &combined).await.is_some());
         assert!(stored(&folder, domain).is_none());
     }
-    assert_eq!(fs::read(&file).unwrap(), released);
+    assert_eq!(fs::read(&file).unwrap(), before);
 }
 
 #[tokio::test(flavor = "multi_thread")]

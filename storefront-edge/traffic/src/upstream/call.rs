@@ -71,7 +71,7 @@ impl Upstream {
                 let answer = send((Method::POST, BATCH_PATH), &headers, batch.body()).await?;
                 match answer.status {
                     StatusCode::OK => return batch.unpack(&answer.body).ok_or_else(no_answer),
-                    // An instance of an earlier release has run nothing.
+                    // `notifications` takes no batches, and has run nothing.
                     StatusCode::NOT_FOUND => {}
                     _ => return Ok(answer),
                 }

@@ -18,7 +18,7 @@ use tokio_util::sync::CancellationToken;
 use super::*;
 use crate::stock::StreamLimits;
 
-/// A node of an earlier release, which sends no ages. It works, or responds to everything with `503`.
+/// A node that sends no ages. It works, or responds to everything with `503`.
 #[derive(Default)]
 struct Scripted {
     is_unavailable: AtomicBool,
