@@ -52,7 +52,10 @@ impl<R: Read + Seek + Clone, T> Export<R, T> {
 
     /// The report before the first batch.
     pub fn report(&self) -> ImportReport {
+        let decoding = self.survey.decoding.as_ref();
         ImportReport {
+            encoding: decoding.map(|decoding| decoding.encoding.to_owned()),
+            sample: decoding.and_then(|decoding| decoding.sample.clone()),
             rows: self.survey.rows,
             dropped_columns: self.survey.dropped_columns.clone(),
             ..ImportReport::default()

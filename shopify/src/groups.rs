@@ -13,7 +13,7 @@ use std::{
 };
 
 use storefront_types::Message;
-use tables::{Limits, StringRecord, Table, TableError, cell, totals::has_totals};
+use tables::{Decoding, Limits, StringRecord, Table, TableError, cell, totals::has_totals};
 use texts::number::Separators;
 
 use crate::{
@@ -192,6 +192,7 @@ pub(crate) struct Survey {
     pub(crate) rows: u64,
     pub(crate) dropped_columns: Vec<String>,
     pub(crate) separators: Separators,
+    pub(crate) decoding: Option<Decoding>,
 }
 
 /// The runs whose key came up before.
@@ -233,6 +234,7 @@ fn first_pass<R: Read + Seek>(
         rows: (runs.rows - runs.totals) as u64,
         dropped_columns: runs.layout.dropped(&runs.is_filled),
         separators: Separators::seen_in(amounts.iter().map(|(_, amount)| amount.as_str())),
+        decoding: runs.table.decoding(),
     };
     Ok((survey, held))
 }

@@ -85,6 +85,15 @@ pub struct ImportReport {
     /// The columns that have values, and that the shop does not store. `#7` is the seventh column,
     /// which has no name.
     pub dropped_columns: Vec<String>,
+    /// The encoding in which the shop has read a text file, such as `windows-1252`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub encoding: Option<String>,
+    /// The first words of the file that are not ASCII. They show whether `encoding` is right. Only a
+    /// preview has them.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sample: Option<String>,
     /// The rows of the file. 0 until they are counted.
     pub rows: u64,
     /// The rows that this report covers so far.
@@ -131,6 +140,8 @@ impl ImportReport {
             remarks,
             remarks_total,
             dropped_columns: _,
+            encoding: _,
+            sample: _,
             rows: _,
             rows_done,
         } = more;

@@ -60,6 +60,8 @@ import-your-old-shop-does = { $uncounted ->
     [one] Ihr alter Shop führt für { $uncounted } Variante keinen Bestand oder verkauft sie ohne Versand. Auch hier können Kunden sie kaufen. Auf der Seite eines Produkts können Sie eine andere Art wählen oder die Menge begrenzen. Downloads brauchen ihre Datei auf der Seite Lager.
    *[other] Ihr alter Shop führt für { $uncounted } Varianten keinen Bestand oder verkauft sie ohne Versand. Auch hier können Kunden sie kaufen. Auf der Seite eines Produkts können Sie eine andere Art wählen oder die Menge begrenzen. Downloads brauchen ihre Datei auf der Seite Lager.
  }
+import-encoding = Der Shop hat diese Datei als { $encoding } gelesen.
+import-sample = Wenn „{ $sample }“ falsche Buchstaben enthält, speichern Sie die Datei als UTF-8 und laden Sie sie erneut hoch.
 import-shop-does-not-use = Diese Spalten verwendet der Shop nicht: { $unknown_columns }
 import-you-may-not-change = Sie dürfen Produkte und ihre Preise nicht ändern. Bitten Sie jemanden aus dem Team, diese Seite zu öffnen und die Datei zu importieren.
 import-no-product-can-be = Kein Produkt lässt sich importieren. Korrigieren Sie die Fehler unten in Ihrer Datei und laden Sie sie erneut hoch.

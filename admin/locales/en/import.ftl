@@ -60,6 +60,8 @@ import-your-old-shop-does = { $uncounted ->
     [one] Your old shop does not track inventory for { $uncounted } variant, or sells it without shipping. Here, too, customers can buy it. On the product page, you can choose another inventory type, or limit the number. Downloads need their file on the Inventory page.
    *[other] Your old shop does not track inventory for { $uncounted } variants, or sells them without shipping. Here, too, customers can buy them. On the product page, you can choose another inventory type, or limit the number. Downloads need their file on the Inventory page.
  }
+import-encoding = The shop has read this file as { $encoding }.
+import-sample = If “{ $sample }” has wrong letters, save the file as UTF-8 and upload it again.
 import-shop-does-not-use = The shop does not use these columns: { $unknown_columns }
 import-you-may-not-change = You may not change products and their prices. Ask a staff member to open this page, and to import the file.
 import-no-product-can-be = No product can be imported. Correct the errors below in your file, and upload it again.

@@ -9,7 +9,7 @@ use crate::shop::Shop;
 async fn an_upload_leads_to_a_preview_that_asks_for_the_proof_of_consents() {
     let remark = json!({"row": 4, "column": "<b>Phone", "reason": {"text": "no number"}, "left_out": "cell"});
     let preview = json!({"id": "7", "state": "preview", "consents": 2, "dropped_columns": ["Tags", "Note"],
-        "remarks": [remark], "remarks_total": 1});
+        "remarks": [remark], "remarks_total": 1, "encoding": "windows-1252", "sample": "Zoë"});
     let shop = Shop::start(&[("GET customer-imports/7", 200, preview)]).await;
     let sent = shop
         .upload("/do/customers/import", "a.csv", "Email\n")
@@ -20,6 +20,8 @@ async fn an_upload_leads_to_a_preview_that_asks_for_the_proof_of_consents() {
     let page = shop.open("/customers/imports/7").await;
     for text in [
         "does not store: Tags, Note",
+        "this file as windows-1252",
+        "Zoë",
         "&lt;b&gt;Phone",
         "Left out: this cell",
     ] {

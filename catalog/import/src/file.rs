@@ -12,7 +12,7 @@ use catalog_api::messages;
 use catalog_products::rules::shorten;
 use serde::Serialize;
 use storefront_types::{Currency, Message};
-use tables::{StringRecord, Table, TableError, totals::has_totals};
+use tables::{Decoding, StringRecord, Table, TableError, totals::has_totals};
 use tempfile::SpooledTempFile;
 use texts::{clean, number::Separators};
 use time::Date;
@@ -147,6 +147,7 @@ pub(crate) struct Products {
     /// The number of the last row, if it has totals instead of a product.
     pub(crate) total_row: Option<u64>,
     pub(crate) count: usize,
+    pub(crate) decoding: Option<Decoding>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -299,6 +300,7 @@ impl Products {
             assigned: assignable(assigned),
             total_row,
             count: products.len(),
+            decoding: table.decoding(),
         })
     }
 

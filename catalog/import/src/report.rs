@@ -72,6 +72,12 @@ pub(crate) struct Report {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Message>)]
     pub(crate) source_message: Option<&'static Message>,
+    /// The encoding in which the shop has read a text file, such as `windows-1252`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) encoding: Option<&'static str>,
+    /// The first words of the file that are not ASCII. They show whether `encoding` is right.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(crate) sample: Option<String>,
     /// The columns of a file that the shop does not know. The merchant can assign them.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) columns: Vec<Column>,
@@ -359,6 +365,13 @@ impl Report {
     pub(crate) fn begin(&mut self, products: &Products, path: Option<&Path>) {
         self.source = Some(&products.source().text);
         self.source_message = Some(products.source());
+        // Of several files, the report describes the first one that is not plain ASCII.
+        if let Some(decoding) = &products.decoding
+            && self.sample.is_none()
+        {
+            self.encoding = Some(decoding.encoding);
+            self.sample.clone_from(&decoding.sample);
+        }
         if path.is_none() {
             self.assigned.clone_from(&products.assigned);
         }
@@ -422,6 +435,11 @@ impl Report {
         let mut lines = vec![table.to_string()];
         if self.dry_run {
             lines.push("nothing was written (--dry-run)".to_owned());
+            if let Some((encoding, sample)) = self.encoding.zip(self.sample.as_ref()) {
+                lines.push(format!(
+                    "the text was read as {encoding}: \"{sample}\"; if letters are wrong, save the file as UTF-8"
+                ));
+            }
         }
         if let Some(currency) = self.currency {
             lines.push(format!(

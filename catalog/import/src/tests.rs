@@ -48,7 +48,7 @@ fn a_table_of_ones_own_is_read_as_its_writer_meant_it() {
             "Name,Colour,Size,Price\nCup,,L,5\nMug,Red,,5\n",
             "cup:l L 5.00 EUR",
         ),
-        ("Name,Size,Price\nCup,GroÃŸ,5\n", "cup:groß Groß 5.00 EUR"),
+        ("Name,Size,Price\nCup,Groß,5\n", "cup:groß Groß 5.00 EUR"),
         (
             "SKU,Name,Type,Category,Price,Weight\nC,Cup,Mug,Home,5,300\n",
             "C 5.00 EUR 300 g",

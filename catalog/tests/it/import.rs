@@ -51,6 +51,7 @@ async fn staff_see_what_a_file_changes_before_they_apply_it() {
         report["examples"][0]["changes"][0],
         "price of LAMP-1: 61.00 USD, was 59.99 USD"
     );
+    assert_eq!(report["encoding"], "UTF-8");
     let change = &report["examples"][0]["change_messages"][0];
     assert_eq!(change["code"], "price_changed");
     assert_eq!(change["params"]["now"]["amount"], 6_100);

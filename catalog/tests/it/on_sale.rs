@@ -187,7 +187,7 @@ async fn products_missing_from_the_export_are_archived_and_come_back_with_a_late
 
     // The import archives nothing if the file may be incomplete.
     let not_text = [
-        format!("{header}a,A,A,10\n").as_bytes(),
+        format!("\u{feff}{header}a,A,A,10\n").as_bytes(),
         b"\xff\xfe,B,B,10\n",
     ]
     .concat();

@@ -31,6 +31,7 @@ pub(crate) struct Items<R> {
     number: u64,
     /// Open elements around the items.
     outer: usize,
+    pub(crate) encoding: &'static encoding_rs::Encoding,
 }
 
 impl<R> std::fmt::Debug for Items<R> {
@@ -50,7 +51,7 @@ fn is_item(name: &str) -> bool {
 
 impl<R: Read + Seek> Items<R> {
     pub(crate) fn open(mut input: R) -> Result<(Self, StringRecord), TableError> {
-        let encoding = decode::encoding(&mut input)?.encoding;
+        let encoding = decode::encoding(&mut input)?;
         let names = {
             let mut items = Items::new(&mut input, encoding);
             while items.next_item()?.is_some() {}
@@ -80,6 +81,7 @@ impl<R: Read> Items<R> {
             names: Vec::new(),
             number: 0,
             outer: 0,
+            encoding,
         }
     }
 

@@ -1,12 +1,11 @@
-//! Reads tables as people save them: text in any encoding and with any separator, workbooks, and
-//! feeds of products.
+//! Reads tables as people save them: text in the common encodings and with any separator,
+//! workbooks, and feeds of products.
 //! Each row keeps the number that a spreadsheet shows. No table is in memory as a whole.
 
 pub mod cell;
 pub mod damage;
 mod decode;
 mod feed;
-mod garbled;
 mod layout;
 mod opendocument;
 mod package;
@@ -22,6 +21,9 @@ use storefront_types::{Message, messages};
 
 /// Excel's widest sheet.
 pub const MAX_COLUMNS: usize = 16_384;
+
+/// A few words, which fit into a sentence of a preview.
+const SAMPLE_CHARS: usize = 40;
 
 #[derive(Debug, thiserror::Error)]
 pub enum TableError {
@@ -96,12 +98,22 @@ impl Row {
     }
 }
 
+/// How a text was decoded. The encoding can be a wrong guess, so a preview shows both fields.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Decoding {
+    /// Such as `UTF-8` or `windows-1252`.
+    pub encoding: &'static str,
+    /// The first words that are not ASCII, among the rows that have been read.
+    pub sample: Option<String>,
+}
+
 /// A table whose header is known.
 #[derive(Debug)]
 pub struct Table<R> {
     header: StringRecord,
     separator: Option<char>,
     rows: Rows<R>,
+    sample: Option<String>,
 }
 
 #[derive(Debug)]
@@ -166,7 +178,8 @@ impl<R: Read + Seek> Table<R> {
             return Err(TableError::TooManyColumns);
         }
         Ok(Self {
-            header: garbled::repaired(header),
+            header,
+            sample: None,
             separator,
             rows,
         })
@@ -179,6 +192,19 @@ impl<R: Read + Seek> Table<R> {
     /// What stands between the cells of a text. Workbooks and feeds have `None`.
     pub fn separator(&self) -> Option<char> {
         self.separator
+    }
+
+    /// `None` for a workbook.
+    pub fn decoding(&self) -> Option<Decoding> {
+        let encoding = match &self.rows {
+            Rows::Text(rows) => rows.encoding,
+            Rows::Feed(items) => items.encoding,
+            Rows::Workbook(_) => return None,
+        };
+        Some(Decoding {
+            encoding: encoding.name(),
+            sample: self.sample.clone(),
+        })
     }
 
     /// Files that people join, or print page by page, repeat their header.
@@ -196,18 +222,33 @@ impl<R: Read + Seek> Table<R> {
                 Rows::Feed(items) => items.next()?,
                 Rows::Workbook(rows) => rows.next()?,
             };
-            let Some(mut row) = row else {
+            let Some(row) = row else {
                 return Ok(None);
             };
             if row.cells.len() > MAX_COLUMNS {
                 return Err(TableError::TooManyColumns);
             }
-            row.cells = garbled::repaired(row.cells);
             if !row.is_empty() && !self.is_header(&row.cells) {
+                if self.sample.is_none() {
+                    self.sample = row.cells.iter().find_map(sample_of);
+                }
                 return Ok(Some(row));
             }
         }
     }
+}
+
+/// Begins at the first word that is not ASCII. It has no control characters, because PostgreSQL
+/// stores no NUL.
+fn sample_of(cell: &str) -> Option<String> {
+    if cell.is_ascii() {
+        return None;
+    }
+    let words = cell.split_ascii_whitespace();
+    let words = words.skip_while(|word| word.is_ascii());
+    let text = words.flat_map(|word| word.chars().chain([' ']));
+    let text = text.filter(|c| !c.is_control()).take(SAMPLE_CHARS);
+    Some(text.collect::<String>().trim_end().to_owned())
 }
 
 /// Returns whether a file is a workbook, and goes back to its start.
@@ -334,6 +375,26 @@ mod tests {
         let text = "Handle,Title,Price\na,A,1\n\u{feff}Handle,Title,Price\nb,B,2\n";
         let numbers: Vec<u64> = read(text).unwrap().iter().map(|row| row.0).collect();
         assert_eq!(numbers, [2, 4]);
+    }
+
+    #[test]
+    fn a_text_names_its_encoding_and_shows_its_letters() {
+        let file = b"Handle,Title,Price\nvase,Eine gr\xfcne Vase f\xfcr G\xe4ste,1\n";
+        let mut table = Table::open(Cursor::new(file), |_| 0).unwrap();
+        table.next_row().unwrap();
+        let decoding = table.decoding().unwrap();
+        assert_eq!(decoding.encoding, "windows-1252");
+        assert_eq!(decoding.sample.unwrap(), "grüne Vase für Gäste");
+    }
+
+    #[test]
+    fn malformed_bytes_after_a_byte_order_mark_damage_only_their_row() {
+        let file = b"\xef\xbb\xbfHandle,Title\na,K\xc3\xbcche\nb,K\xfcche\n";
+        let mut table = Table::open(Cursor::new(file), |_| 0).unwrap();
+        let valid = table.next_row().unwrap().unwrap();
+        assert_eq!(&valid.cells[1], "Küche");
+        assert!(!valid.is_damaged);
+        assert!(table.next_row().unwrap().unwrap().is_damaged);
     }
 
     #[test]

@@ -64,7 +64,7 @@ pub(crate) struct Rows<R> {
     /// Lines above the first row that a spreadsheet shows.
     hidden: u64,
     last: u64,
-    is_mixed: bool,
+    pub(crate) encoding: &'static encoding_rs::Encoding,
 }
 
 impl<R> fmt::Debug for Rows<R> {
@@ -163,16 +163,16 @@ impl<R: Read + Seek> Rows<R> {
         known_names: &impl Fn(&StringRecord) -> usize,
         row_bytes: usize,
     ) -> Result<(Self, char), TableError> {
-        let found = decode::encoding(&mut input)?;
+        let encoding = decode::encoding(&mut input)?;
         let mut sample = vec![0; SAMPLE];
-        let length = crate::read_start(&mut Decoded::new(&mut input, found.encoding), &mut sample)?;
+        let length = crate::read_start(&mut Decoded::new(&mut input, encoding), &mut sample)?;
         sample.truncate(length);
         let sample = String::from_utf8_lossy(&sample);
         let form = form(&sample, known_names).ok_or(TableError::Empty)?;
         input.seek(SeekFrom::Start(0))?;
 
         let read = Arc::new(AtomicUsize::new(0));
-        let text = Decoded::new(input, found.encoding);
+        let text = Decoded::new(input, encoding);
         let text = Bounded::new(text, Arc::clone(&read), row_bytes);
         let mut rows = Self {
             reader: csv_reader(text, form.separator),
@@ -181,7 +181,7 @@ impl<R: Read + Seek> Rows<R> {
             within_cells: 0,
             hidden: u64::from(form.is_named),
             last: 0,
-            is_mixed: found.is_mixed,
+            encoding,
         };
         for _ in 0..form.header.row + usize::from(form.is_named) {
             rows.next()?;
@@ -208,9 +208,10 @@ impl<R: Read> Rows<R> {
         let number = lines.saturating_sub(self.within_cells + self.hidden);
         // A cell without an end contains the last line break, too.
         self.last = number.max(self.last + 1);
+        let has_replaced = self.reader.get_ref().text.has_replaced;
         Ok(Some(Row {
             number: self.last,
-            is_damaged: self.is_mixed && cells.iter().any(|cell| cell.contains('\u{fffd}')),
+            is_damaged: has_replaced && cells.iter().any(|cell| cell.contains('\u{fffd}')),
             cells: unwrapped(cells, self.separator),
         }))
     }

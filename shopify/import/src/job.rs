@@ -124,6 +124,9 @@ async fn work<D: Destination>(to: &D, lease: &mut Lease) -> anyhow::Result<Optio
             Ok(Some(Step::Opened(report))) => {
                 lease.report.rows = report.rows;
                 lease.report.dropped_columns = report.dropped_columns;
+                lease.report.encoding = report.encoding;
+                // It can be a customer's name, and the report of an import outlives its file.
+                lease.report.sample = report.sample.filter(|_| mode.is_preview);
             }
             Ok(Some(Step::Batch(batch))) => {
                 rows_read += batch.report.rows_done;

@@ -89,7 +89,6 @@ fn forms(csv: &str) -> Vec<(&'static str, Vec<u8>)> {
         ("spaces", csv.replace(',', " , ")),
         ("no-break spaces", csv.replace(' ', "\u{a0}")),
         ("separate accents", csv.replace('ë', "e\u{308}")),
-        ("opened as Windows-1252", csv.replace('ë', "Ã«")),
         ("no apostrophes", csv.replace("'0", "").replace("'+", "")),
         ("former names", csv.replace("Default Address ", "")),
         (
