@@ -199,7 +199,7 @@ impl EventStream {
         }))
     }
 
-    /// Returns `None` without an `orders` that keeps events.
+    /// Returns `None` if this service knows no `orders`.
     async fn ask(
         &self,
         after: Place,
@@ -217,7 +217,6 @@ impl EventStream {
         let response = orders.post(&context, MISSED_EVENTS, &request).await;
         let response = response.map_err(|error| error.to_string())?;
         match response.status() {
-            StatusCode::NOT_FOUND => Ok(None),
             StatusCode::OK => serde_json::from_slice(response.body())
                 .map(Some)
                 .map_err(|error| error.to_string()),

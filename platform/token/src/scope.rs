@@ -1,6 +1,6 @@
 //! Whose objects the sender of a request may see and change.
 
-use storefront_types::{SellerId, Sku};
+use storefront_types::SellerId;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Scope {
@@ -25,10 +25,6 @@ impl Scope {
     /// Returns whether an object of this owner is in the scope. `None` is the shop itself.
     pub fn covers(&self, owner: Option<&SellerId>) -> bool {
         self.seller().is_none_or(|seller| owner == Some(seller))
-    }
-
-    pub fn covers_sku(&self, sku: &Sku) -> bool {
-        self.covers(sku.seller().as_ref())
     }
 }
 

@@ -329,8 +329,8 @@ impl Site {
 }
 
 impl Brand {
-    /// Whether the shop makes its contact page. An address alone was entered for invoices, in a
-    /// version that did not publish it.
+    /// Whether the shop makes its contact page. An address without a country may be meant only for
+    /// invoices.
     pub(crate) fn has_contact_page(&self) -> bool {
         let business = &self.price_rules.business;
         let is_public = !business.email.is_empty()

@@ -29,7 +29,7 @@ use hyper_util::{
 use storefront_service::DEADLINE_HEADER;
 use storefront_tls::{
     Connector, POOL_IDLE_TIMEOUT,
-    failover::{BreakerSettings, Failure, Primary, Reached},
+    failover::{BreakerSettings, Primary},
     keep_resolved, service_connector,
 };
 use storefront_types::Region;
@@ -82,13 +82,6 @@ pub enum UpstreamError {
     NoAnswer { address: String, timeout: Duration },
     #[error("the edge knows no instance of this service")]
     NoInstance,
-}
-
-impl UpstreamError {
-    /// Returns true if the instance has certainly not seen the request.
-    pub fn is_unsent(&self) -> bool {
-        self.reached() != Reached::Unknown
-    }
 }
 
 /// Settings that protect the instances.

@@ -137,7 +137,7 @@ pub struct CommitState {
     pub(crate) front_end: FrontEndSettings,
     #[serde(default)]
     pub(crate) layout: Arc<StoredLayout>,
-    /// By id. Only an index with tags has any, because the same versions write both.
+    /// By id. An older index has neither these nor tags.
     #[serde(default)]
     pub(crate) collections: Arc<BTreeMap<String, CollectionFields>>,
     #[serde(default)]
