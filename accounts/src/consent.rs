@@ -16,12 +16,12 @@ use notifications_api::{ConsentChange, ConsentSource, MAX_CONSENTS, paths};
 use serde::Serialize;
 use serde_json::json;
 use sqlx::PgConnection;
+use storefront_failover::Peers;
 use storefront_service::{
     background_context,
     database::Pool,
     jobs::{Job, note_work},
 };
-use storefront_tls::Peers;
 use storefront_types::CallContext;
 use time::OffsetDateTime;
 use tokio::sync::Notify;

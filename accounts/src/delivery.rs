@@ -7,7 +7,7 @@ use std::{
 };
 
 use orders_api::{DeliveryAnswer, paths};
-use storefront_tls::Peers;
+use storefront_failover::Peers;
 use storefront_types::{CallContext, Country};
 
 /// A merchant who changes the countries of a shipping method waits at most this long. There are

@@ -9,12 +9,12 @@ use orders_api::{EraseRequest, PersonalDataRequest, paths};
 use serde::Serialize;
 use shopify::history::{self, HistoryErasure};
 use sqlx::PgConnection;
+use storefront_failover::Peers;
 use storefront_service::database::{Pool, Transaction};
 use storefront_service::{
     background_context,
     jobs::{Job, Progress, finish_item},
 };
-use storefront_tls::Peers;
 use storefront_types::ShopperId;
 use time::OffsetDateTime;
 use uuid::Uuid;

@@ -3,11 +3,8 @@
 use std::sync::Arc;
 
 use notifications_api::NotificationsClient;
+use storefront_failover::{PROBE_OFTEN, Peers, Primary};
 use storefront_service::{Listeners, PortAccess, Readiness, database::until_prepared, jobs::Jobs};
-use storefront_tls::{
-    Peers,
-    failover::{PROBE_OFTEN, Primary},
-};
 use storefront_token::{SigningKeys, Verifier};
 use tokio_util::sync::CancellationToken;
 

@@ -7,11 +7,11 @@ use axum::response::Response;
 use catalog_api::{CatalogClient, CurrentBrand};
 use http::HeaderMap;
 use notifications_api::NotificationsClient;
+use storefront_failover::Peers;
 use storefront_service::{
     ProblemResponse,
     database::{Pool, error_response},
 };
-use storefront_tls::Peers;
 use storefront_token::{Claims, Kind, SigningKeys, Verifier, bearer};
 use storefront_types::{Problem, ProblemType, Region};
 use time::OffsetDateTime;

@@ -19,8 +19,8 @@ use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, StatusCode, head
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use quick_cache::sync::Cache;
+use storefront_failover::{PeerError, Peers, Primary};
 use storefront_service::{Context, ProblemResponse};
-use storefront_tls::{PeerError, Peers, failover::Primary};
 use storefront_types::{CallContext, Problem, ProblemType};
 
 use crate::{

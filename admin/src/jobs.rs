@@ -4,8 +4,8 @@ use std::{cmp::Reverse, collections::BTreeMap, slice, time::Duration};
 
 use futures_util::future::join_all;
 use serde::Serialize;
+use storefront_failover::Peers;
 use storefront_service::jobs::{ADMIN_PATH, JobState, JobStatus, SERVICE_PATH};
-use storefront_tls::Peers;
 use storefront_types::CallContext;
 use time::OffsetDateTime;
 

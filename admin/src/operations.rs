@@ -10,10 +10,7 @@ use std::{
 use futures_util::future::join_all;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use storefront_tls::{
-    Peers,
-    failover::{Expiry, Overview, Primary, ShopProblem, problems},
-};
+use storefront_failover::{Expiry, Overview, Peers, Primary, ShopProblem, problems};
 use storefront_types::CallContext;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::task::spawn_blocking;

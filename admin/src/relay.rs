@@ -17,11 +17,8 @@ use axum::{
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, StatusCode, header, request::Parts};
 use quick_cache::sync::Cache;
+use storefront_failover::{Distances, Health, PROBE_OFTEN, PeerError, Peers};
 use storefront_service::{Context, ProblemResponse};
-use storefront_tls::{
-    PeerError, Peers,
-    failover::{Distances, Health, PROBE_OFTEN},
-};
 use storefront_types::{CallContext, Problem, ProblemType};
 use tokio::time::{sleep, timeout};
 use tower::ServiceExt;

@@ -11,6 +11,7 @@ use catalog_recommendations::Recommendations;
 use catalog_reviews::Reviews;
 use catalog_search::{Catalog, search::Sort};
 use catalog_sellers::SellersState;
+use storefront_failover::Peers;
 use storefront_service::database::Pool;
 use storefront_service::{
     CompleteDocument, StaffGuard,
@@ -19,7 +20,6 @@ use storefront_service::{
     openapi::{add_header, add_problem_members, operations},
     require_permission,
 };
-use storefront_tls::Peers;
 use storefront_token::Verifier;
 use utoipa::{
     Modify, OpenApi, ToSchema,

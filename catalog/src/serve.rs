@@ -6,10 +6,10 @@ use catalog_images::{ImageCopier, ImageStore};
 use catalog_products::{backorders, database, leadership::Leadership, price_rules};
 use catalog_search::{Candidate, Catalog, Indexer};
 use inventory_api::InventoryClient;
+use storefront_failover::Peers;
 use storefront_service::{
     DRAIN_LIMIT, Listeners, PortAccess, Readiness, events::EventStream, jobs::Jobs,
 };
-use storefront_tls::Peers;
 use storefront_token::Verifier;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;

@@ -9,8 +9,8 @@ use orders_api::{
     StockRequest, VoidedPayment, paths,
 };
 use serde::de::DeserializeOwned;
+use storefront_failover::{Peers, Primary};
 use storefront_service::background_context;
-use storefront_tls::{Peers, failover::Primary};
 use storefront_types::{OrderId, SellerId, Sku};
 use uuid::Uuid;
 

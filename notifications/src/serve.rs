@@ -4,13 +4,13 @@ use std::{sync::Arc, time::Duration};
 
 use anyhow::Context;
 use catalog_api::{CatalogClient, CurrentBrand};
+use storefront_failover::{PROBE_OFTEN, Primary};
 use storefront_service::{
     Listeners, PortAccess, Readiness,
     database::until_prepared,
     events::EventStream,
     jobs::{Job, Jobs, run_queue},
 };
-use storefront_tls::failover::{PROBE_OFTEN, Primary};
 use storefront_token::Verifier;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;

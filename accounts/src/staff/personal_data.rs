@@ -13,10 +13,10 @@ use orders_api::{GuestContacts, PersonalDataRequest, paths};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use shopify::history::{self, HistoryRequest, MAX_HISTORY};
+use storefront_failover::PeerError;
 use storefront_service::{
     Context, ProblemResponse, Staff, StrictJson, StrictQuery, audit, invalid_field, private,
 };
-use storefront_tls::PeerError;
 use storefront_token::Viewer;
 use storefront_types::{CallContext, Page, Problem, ProblemType, ShopperId};
 use texts::{Email, PhoneNumber, is_email};

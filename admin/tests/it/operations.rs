@@ -3,8 +3,8 @@
 use std::{env, fs, process};
 
 use serde_json::json;
+use storefront_failover::ShopProblem;
 use storefront_service::jobs::{JobState, JobStatus, SERVICE_PATH};
-use storefront_tls::failover::ShopProblem;
 use time::OffsetDateTime;
 
 use super::shop::Shop;

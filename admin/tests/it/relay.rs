@@ -7,7 +7,7 @@ use std::sync::{
 
 use axum::{Json, Router};
 use serde_json::json;
-use storefront_tls::failover::REPORT_PATH;
+use storefront_failover::REPORT_PATH;
 use test_support::{Proxy, until};
 use tokio::net::TcpListener;
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::{Stream, StreamExt, TryStreamExt};
 use http_body_util::BodyExt;
-use storefront_tls::Peers;
+use storefront_failover::Peers;
 use storefront_types::{CallContext, Problem, ProblemType, SellerId, Sku};
 
 use crate::{

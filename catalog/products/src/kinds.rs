@@ -8,12 +8,12 @@ use catalog_api::{KindChange, Supply};
 use futures_util::StreamExt;
 use http::StatusCode;
 use sqlx::PgConnection;
+use storefront_failover::Peers;
 use storefront_service::{
     background_context,
     database::Pool,
     jobs::{Job, Progress, finish_item},
 };
-use storefront_tls::Peers;
 
 use crate::{record::ProductRecord, wakeups::Wakeups};
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use orders_api::{PriceRules, paths};
 use sqlx::{PgConnection, types::Json};
+use storefront_failover::Peers;
 use storefront_service::database::Pool;
 use storefront_service::{background_context, jobs::Job};
-use storefront_tls::Peers;
 use texts::zone::Zone;
 use time::{Date, OffsetDateTime};
 use tokio::sync::Mutex;

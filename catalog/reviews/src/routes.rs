@@ -20,12 +20,12 @@ use catalog_search::Catalog;
 use http::{HeaderMap, StatusCode};
 use orders_api::paths::CUSTOMER_DATA;
 use serde::Deserialize;
+use storefront_failover::Peers;
 use storefront_service::{
     ProblemResponse, StrictJson, StrictQuery,
     database::{Pool, error_response, is_transient},
     invalid, invalid_field, page_limit, private,
 };
-use storefront_tls::Peers;
 use storefront_token::Verifier;
 use storefront_types::{Problem, ProblemType, ProductId, ShopperId, Sku};
 use texts::clean;

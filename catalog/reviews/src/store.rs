@@ -13,12 +13,12 @@ use catalog_products::{
 };
 use orders_api::{PurchaseAnswer, PurchaseRequest, paths};
 use sqlx::{PgConnection, Row, postgres::PgRow, types::Json};
+use storefront_failover::Peers;
 use storefront_service::database::Pool;
 use storefront_service::{
     background_context,
     jobs::{Job, skip_failed},
 };
-use storefront_tls::Peers;
 use storefront_types::{Page, ProductId, ShopperId, Sku};
 use uuid::Uuid;
 

@@ -6,7 +6,7 @@ use futures_util::future::BoxFuture;
 use http::StatusCode;
 use orders_checkout::{Checkouts, Clock};
 use storefront_edge_traffic::checkout_retries::{self, Unanswered};
-use storefront_tls::failover::{Failure, HasStatus, Reached, Repeat, Target, first_answer};
+use storefront_failover::{Failure, HasStatus, Reached, Repeat, Target, first_answer};
 use tokio::time::timeout;
 
 use crate::{

@@ -11,7 +11,7 @@ use orders_checkout::{
     WantedCurrency, respond,
 };
 use serde_json::json;
-use storefront_tls::failover::Repeat;
+use storefront_failover::Repeat;
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::sleep;

@@ -17,7 +17,7 @@ use http::StatusCode;
 use orders_api::Cart;
 use orders_checkout::{CartError, Checkouts, Clock, LEASE_MS, Owner, PreparedJoin, WantedCurrency};
 use storefront_edge_traffic::checkout_retries::Unanswered;
-use storefront_tls::failover::Repeat;
+use storefront_failover::Repeat;
 use storefront_token::Claims;
 use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::{sleep, timeout};

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use deploy_api::{Process, ProcessKind};
 use futures_util::future::join_all;
-use storefront_tls::failover::{REPORT_PATH, Report, is_drained};
+use storefront_failover::{REPORT_PATH, Report, is_drained};
 
 use super::injector::Injector;
 

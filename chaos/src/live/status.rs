@@ -15,8 +15,8 @@ use futures_util::future::join_all;
 use inventory_api::InventoryClient;
 use reqwest::Client;
 use serde::{Deserialize, Serialize};
+use storefront_failover::{Overview, REPORT_PATH, Report, ShopProblem, Standby, problems};
 use storefront_service::background_context;
-use storefront_tls::failover::{Overview, REPORT_PATH, Report, ShopProblem, Standby, problems};
 use storefront_types::MAX_PAGE_LIMIT;
 use tokio::{
     sync::Mutex,

@@ -12,7 +12,8 @@ use std::{
 use http::{HeaderValue, Method, Request, Response, header};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
-use storefront_tls::{Connector, HttpClient, failover::REPORT_PATH};
+use storefront_failover::REPORT_PATH;
+use storefront_tls::{Connector, HttpClient};
 use tokio::{net::TcpListener, sync::Semaphore, time::sleep};
 
 /// The server may be on another continent.

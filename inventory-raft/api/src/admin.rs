@@ -3,7 +3,7 @@
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use storefront_tls::failover::ShopProblem;
+use storefront_failover::ShopProblem;
 use utoipa::ToSchema;
 
 use crate::{Leader, NodeState};

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use storefront_tls::failover::{Report, ShopProblem};
+use storefront_failover::{Report, ShopProblem};
 use storefront_types::Region;
 use time::OffsetDateTime;
 use uuid::Uuid;

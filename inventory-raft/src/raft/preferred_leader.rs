@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use openraft::{ServerState, async_runtime::WatchReceiver};
-use storefront_tls::failover::{Distances, Report, primary_region};
+use storefront_failover::{Distances, Report, primary_region};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -278,7 +278,7 @@ impl RaftNode {
 
 #[cfg(test)]
 mod tests {
-    use storefront_tls::failover::DatabaseReport;
+    use storefront_failover::DatabaseReport;
 
     use super::*;
 

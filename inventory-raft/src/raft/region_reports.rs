@@ -7,7 +7,7 @@ use std::{
 };
 
 use inventory_api::InstanceReport;
-use storefront_tls::failover::Report;
+use storefront_failover::Report;
 use tokio::time::Instant;
 use uuid::Uuid;
 

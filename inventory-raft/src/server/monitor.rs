@@ -11,7 +11,7 @@ use std::{
 };
 
 use inventory_api::{Alarm, AlarmKind, node_problem};
-use storefront_tls::failover::ShopProblem;
+use storefront_failover::ShopProblem;
 use tokio::sync::watch;
 
 use crate::{

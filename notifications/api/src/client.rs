@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde::Serialize;
-use storefront_tls::Peers;
+use storefront_failover::Peers;
 use storefront_types::{CallContext, Problem};
 
 use crate::{Addresses, AlertRequest, CodeRequest, NoticeRequest, PushKey, paths};

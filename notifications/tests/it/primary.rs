@@ -10,7 +10,7 @@ use std::{
 
 use axum::{Json, Router, routing::get};
 use serde_json::json;
-use storefront_tls::failover::REPORT_PATH;
+use storefront_failover::REPORT_PATH;
 use test_support::{Client, until};
 use tokio::net::TcpListener;
 

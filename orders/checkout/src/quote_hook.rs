@@ -8,7 +8,7 @@ use std::{
 use http::StatusCode;
 use orders_pricing::{Cart, Rates};
 use orders_settings::{CurrentSettings, HookEndpoint, OnFailure};
-use storefront_tls::failover::{BreakerSettings, Health, Outcome, ShopProblem};
+use storefront_failover::{BreakerSettings, Health, Outcome, ShopProblem};
 use storefront_webhook::{Payload, WebhookClient};
 use time::OffsetDateTime;
 use tokio::{

@@ -5,8 +5,8 @@ use std::{collections::BTreeMap, time::Duration};
 use anyhow::{Context, ensure};
 use orders_db::{Connections, DatabaseError, scaled};
 use sqlx::{Executor, PgConnection};
+use storefront_failover::{DatabaseReport, Standby};
 use storefront_service::{Readiness, jobs::Job};
-use storefront_tls::failover::{DatabaseReport, Standby};
 use tokio::{
     sync::Mutex,
     time::{Instant, timeout},

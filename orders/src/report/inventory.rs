@@ -7,11 +7,9 @@ use anyhow::bail;
 use inventory_api::{InstanceReport, InventoryClient, LeaderStatus};
 use orders_checkout::{Carts, QuoteHook};
 use orders_payments::Payments;
+use storefront_failover::{Distances, ShopProblem, primary_region};
 use storefront_service::{Readiness, background_context, jobs::Job};
-use storefront_tls::{
-    Tls,
-    failover::{Distances, ShopProblem, primary_region},
-};
+use storefront_tls::Tls;
 use time::OffsetDateTime;
 use tokio::{sync::watch, time::timeout};
 use uuid::Uuid;

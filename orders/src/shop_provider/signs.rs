@@ -5,12 +5,12 @@ use std::{slice, time::Duration};
 use futures_util::future::join_all;
 use orders_payments::{References, ShopProvider};
 use redis::{AsyncCommands, aio::ConnectionManager};
+use storefront_failover::Peers;
 use storefront_service::jobs::skip_failed;
 use storefront_service::{
     background_context,
     jobs::{JobStatus, SERVICE_PATH},
 };
-use storefront_tls::Peers;
 
 use super::record;
 

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use futures_util::future::join_all;
 use http::{HeaderMap, HeaderValue, Request, Response, header};
 use serde::{Deserialize, Serialize};
-use storefront_tls::Peers;
+use storefront_failover::Peers;
 use storefront_types::{CallContext, Problem, ProblemType};
 use tokio::time::timeout;
 use tower::ServiceExt;

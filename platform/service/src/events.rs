@@ -14,7 +14,7 @@ use redis::{
     streams::{StreamId, StreamReadReply},
 };
 use serde::Deserialize;
-use storefront_tls::Peers;
+use storefront_failover::Peers;
 use time::OffsetDateTime;
 
 pub use missed::{MISSED_EVENTS, MissedEvents, MissedRequest, Place};

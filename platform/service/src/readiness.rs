@@ -6,7 +6,7 @@ use std::{
 };
 
 use axum::{Json, Router, routing::get};
-use storefront_tls::failover::{REPORT_PATH, Report};
+use storefront_failover::{REPORT_PATH, Report};
 
 use crate::jobs::routes::Registry;
 

@@ -14,8 +14,8 @@ use storefront_edge_traffic::{
     upstream::{Answer, Target},
     waiting_room::Deferred,
 };
+use storefront_failover::HasStatus;
 use storefront_service::in_current_context;
-use storefront_tls::failover::HasStatus;
 use storefront_types::{CallContext, Problem, ProblemType};
 
 use crate::storefront::Storefront;

@@ -10,8 +10,8 @@ use axum::{
 use http::{StatusCode, header};
 use serde_json::json;
 use storefront_edge_server::PublicCertificate;
+use storefront_failover::{Report, is_drained};
 use storefront_service::{Readiness, jobs::Job};
-use storefront_tls::failover::{Report, is_drained};
 
 use crate::storefront::Storefront;
 

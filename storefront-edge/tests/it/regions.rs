@@ -6,7 +6,7 @@ use std::{
 };
 
 use serde_json::json;
-use storefront_tls::failover::{DatabaseReport, Report, ShopProblem};
+use storefront_failover::{DatabaseReport, Report, ShopProblem};
 
 use crate::{
     scripted::{Edge, Scripted, catalog, plain, soon},

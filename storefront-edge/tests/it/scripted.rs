@@ -18,8 +18,8 @@ use axum::{
 use clap::Parser;
 use http::{HeaderMap, Method, StatusCode};
 use storefront_edge::{Config, run};
+use storefront_failover::{REPORT_PATH, Report};
 use storefront_service::Listeners;
-use storefront_tls::failover::{REPORT_PATH, Report};
 use test_support::{Client, Reply, eventually_within, until};
 use tokio::task::JoinHandle;
 use tokio_util::sync::CancellationToken;

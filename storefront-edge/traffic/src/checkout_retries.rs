@@ -9,7 +9,7 @@ use std::{
 };
 
 use http::StatusCode;
-use storefront_tls::failover::{Failure, HasStatus, Reached, Repeat, Target, first_answer};
+use storefront_failover::{Failure, HasStatus, Reached, Repeat, Target, first_answer};
 use tokio::time::Instant;
 
 /// Timeout of all attempts together. It does not include the wait in the queue.

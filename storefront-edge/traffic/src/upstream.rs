@@ -26,12 +26,9 @@ use hyper_util::{
     client::legacy::{Client, Error as ClientError},
     rt::{TokioExecutor, TokioTimer},
 };
+use storefront_failover::{BreakerSettings, Primary};
 use storefront_service::DEADLINE_HEADER;
-use storefront_tls::{
-    Connector, POOL_IDLE_TIMEOUT,
-    failover::{BreakerSettings, Primary},
-    keep_resolved, service_connector,
-};
+use storefront_tls::{Connector, POOL_IDLE_TIMEOUT, keep_resolved, service_connector};
 use storefront_types::Region;
 use tower::retry::budget::{Budget, TpsBudget};
 
@@ -39,13 +36,13 @@ pub use answer::Answer;
 pub use caller::Caller;
 use instance::{Instance, Instances, LIMITS};
 pub use remote_calls::count_remote_calls;
-pub use storefront_tls::failover::Repeat;
+pub use storefront_failover::Repeat;
 use upload::Upload;
 
 use crate::limits::{adaptive_limit::LimitSettings, concurrency::Class};
 
 /// The address of an instance, and how to treat it.
-pub type Target<'a> = storefront_tls::failover::Target<&'a str>;
+pub type Target<'a> = storefront_failover::Target<&'a str>;
 
 /// Headers between our own services. Clients must not see or set them.
 pub const INTERNAL_HEADERS: [&str; 1] = ["surrogate-key"];

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use sqlx::Row;
+use storefront_failover::Primary;
 use storefront_service::database::Pool;
-use storefront_tls::failover::Primary;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 

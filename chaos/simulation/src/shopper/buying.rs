@@ -9,7 +9,7 @@ use orders_api::{Address, CheckoutQuote, CheckoutRequest, Contact, QuoteRequest}
 use orders_checkout::{Bought, CheckoutCall, NotBought, WantedCurrency, respond};
 use orders_payments::PaymentState;
 use serde_json::json;
-use storefront_tls::failover::Repeat;
+use storefront_failover::Repeat;
 use storefront_types::{CallContext, IdempotencyKey, RequestId};
 use tokio::time::{sleep, timeout};
 use uuid::Uuid;

@@ -8,7 +8,7 @@ use bytes::Bytes;
 use deploy_api::ProcessKind;
 use http::{Method, Request, Response};
 use serde_json::{Value, json};
-use storefront_tls::Peers;
+use storefront_failover::Peers;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
 use storefront_types::CallContext;
 use uuid::Uuid;

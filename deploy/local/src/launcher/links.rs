@@ -13,7 +13,7 @@ use deploy_api::{
     links::{Condition, Impairment, Items, LinkSpec},
 };
 use http::{Request, header};
-use storefront_tls::Peers;
+use storefront_failover::Peers;
 use storefront_types::CallContext;
 use uuid::Uuid;
 

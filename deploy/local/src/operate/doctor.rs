@@ -9,7 +9,7 @@ use std::{path::Path, process::Command, thread, time::Duration};
 use anyhow::{Context, anyhow, bail, ensure};
 use deploy_api::{ProcessKind, Topology, installation::launcher, shops};
 use lettre::Address;
-use storefront_tls::failover::ShopProblem;
+use storefront_failover::ShopProblem;
 use storefront_types::CallContext;
 use uuid::Uuid;
 

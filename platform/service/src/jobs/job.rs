@@ -9,7 +9,7 @@ use std::{
 
 use outage::Outage;
 use serde::{Deserialize, Serialize};
-use storefront_tls::failover::ShopProblem;
+use storefront_failover::ShopProblem;
 use time::OffsetDateTime;
 use tokio::sync::{Notify, oneshot, watch};
 

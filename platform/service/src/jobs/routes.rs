@@ -12,7 +12,7 @@ use axum::{
 };
 use futures_util::future::try_join_all;
 use serde::Serialize;
-use storefront_tls::failover::ShopProblem;
+use storefront_failover::ShopProblem;
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 

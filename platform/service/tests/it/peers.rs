@@ -12,8 +12,8 @@ use std::{
 use axum::Router;
 use bytes::Bytes;
 use http::{Method, Request, StatusCode};
+use storefront_failover::{PeerError, Peers, REPORT_PATH};
 use storefront_service::background_context;
-use storefront_tls::{PeerError, Peers, failover::REPORT_PATH};
 use test_support::until;
 use tokio::net::TcpListener;
 

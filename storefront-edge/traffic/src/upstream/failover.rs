@@ -1,7 +1,7 @@
 //! Chooses the instances that get a request of the edge.
 
 use http::StatusCode;
-use storefront_tls::failover::{self, Failure, HasStatus, Reached, Repeat};
+use storefront_failover::{Failure, HasStatus, Reached, Repeat};
 
 use super::{Answer, Caller, Target, Upstream, UpstreamError};
 
@@ -45,7 +45,7 @@ impl Upstream {
         F: Future<Output = Result<T, UpstreamError>>,
     {
         let may_repeat = || self.may_repeat("other instance");
-        failover::first_answer(self.targets(addresses), repeat, ask, may_repeat)
+        storefront_failover::first_answer(self.targets(addresses), repeat, ask, may_repeat)
             .await
             .unwrap_or(Err(UpstreamError::NoInstance))
     }

@@ -8,7 +8,7 @@ use std::{
 };
 
 use http::StatusCode;
-use storefront_tls::failover::{Attempt, Health, Outcome, State};
+use storefront_failover::{Attempt, Health, Outcome, State};
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::{

@@ -3,11 +3,8 @@
 
 use std::{sync::Arc, time::Duration};
 
-use storefront_tls::{
-    HttpClient,
-    failover::{Health, PROBE_OFTEN, PROBE_RARELY, Primary, Report, probe_instance},
-    service_connector,
-};
+use storefront_failover::{Health, PROBE_OFTEN, PROBE_RARELY, Primary, Report, probe_instance};
+use storefront_tls::{HttpClient, service_connector};
 use storefront_types::Region;
 use tokio::{task::JoinSet, time::sleep};
 

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use axum::body::Body;
 use http::Request;
-use storefront_tls::{POOL_IDLE_TIMEOUT, failover::PROBE_OFTEN};
+use storefront_failover::PROBE_OFTEN;
+use storefront_tls::POOL_IDLE_TIMEOUT;
 use tokio::{
     task::JoinSet,
     time::{sleep, timeout},

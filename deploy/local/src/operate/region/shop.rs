@@ -9,10 +9,8 @@ use inventory_api::{
 };
 use local_servers::readiness;
 use serde::Serialize;
-use storefront_tls::{
-    TlsPaths,
-    failover::{Overview, REPORT_PATH, Report, ShopProblem, problems},
-};
+use storefront_failover::{Overview, REPORT_PATH, Report, ShopProblem, problems};
+use storefront_tls::TlsPaths;
 use tokio::runtime::Runtime;
 
 use super::{

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Context, bail, ensure};
 use inventory_api::{Member, MemberRole, Placement, node_problem};
-use storefront_tls::failover::{Overview, ShopProblem, Standby, problems};
+use storefront_failover::{Overview, ShopProblem, Standby, problems};
 
 use super::failover::Failover;
 
@@ -257,7 +257,7 @@ impl State {
 
 #[cfg(test)]
 mod tests {
-    use storefront_tls::failover::Report;
+    use storefront_failover::Report;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 use serde::Serialize;
 use serde_json::json;
-use storefront_tls::failover::{Expiry, Overview, ShopProblem, Standby};
+use storefront_failover::{Expiry, Overview, ShopProblem, Standby};
 
 use super::state::State;
 use crate::launcher::show::{Output, print_rows, say};

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use async_trait::async_trait;
-use storefront_tls::{PeerError, Peers, failover::Health};
+use storefront_failover::{Health, PeerError, Peers};
 use storefront_types::{CallContext, Region};
 use tokio::{sync::watch, time::sleep};
 

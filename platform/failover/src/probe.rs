@@ -6,10 +6,10 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use http::{Request, StatusCode};
 use http_body_util::{BodyExt, Full, Limited};
+use storefront_tls::HttpClient;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Distances, Health, REPORT_PATH, Report, State};
-use crate::HttpClient;
 
 /// A new connection with TLS to another continent takes almost a second.
 const TIMEOUT: Duration = Duration::from_secs(2);

@@ -1,12 +1,16 @@
 //! Sends a request to one instance after the other until one answers. It decides whether a request
 //! may be repeated, for the edge and for all services whose instances are equal.
 //!
+//! Probes feed a circuit breaker for each instance, and fetch its [`Report`]. The reports also give
+//! the shop's [`problems`](fn@problems).
+//!
 //! The nodes of the inventory are not equal: only the leader takes commands, and during an election
 //! none does. So its client waits for the next leader instead (`inventory-raft/api`).
 
 mod breaker;
 mod health;
 mod overview;
+mod peers;
 mod probe;
 mod problem;
 mod problems;
@@ -19,6 +23,7 @@ use http::{Method, Response, StatusCode};
 pub use breaker::{BreakerSettings, Outcome, State};
 pub use health::{Attempt, Health};
 pub use overview::{Expiry, Overview, RegionOverview, is_drained};
+pub use peers::{PeerError, Peers};
 pub use probe::{PROBE_OFTEN, PROBE_RARELY, Primary, probe_instance};
 pub use problem::ShopProblem;
 pub use problems::problems;

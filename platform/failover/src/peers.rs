@@ -10,16 +10,13 @@ use http::{HeaderValue, Method, Request, Response, Uri, header};
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::Incoming;
 use serde::Serialize;
+use storefront_tls::{Connector, HttpClient, RequestError, keep_resolved, service_connector};
 use storefront_types::CallContext;
 use tokio::task::JoinSet;
 
 use crate::{
-    Connector, HttpClient, RequestError,
-    failover::{
-        BreakerSettings, Failure, Health, Outcome, PROBE_OFTEN, PROBE_RARELY, Primary, Reached,
-        Repeat, Target, first_answer, probe_instance,
-    },
-    keep_resolved, service_connector,
+    BreakerSettings, Failure, Health, Outcome, PROBE_OFTEN, PROBE_RARELY, Primary, Reached, Repeat,
+    Target, first_answer, probe_instance,
 };
 
 /// Size limit of a response. A page of 200 products has about 1 MB.
