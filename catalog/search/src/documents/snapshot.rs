@@ -160,14 +160,9 @@ pub struct CommitState {
     pub content: u32,
 }
 
-/// Version of what the documents contain. An index with another one is created again. Version 0
-/// lacked the extras and the time of the last change, and had texts of any length. Version 1 had
-/// words only as they stand between spaces. Version 2 had only the products' own prices.
-/// Version 3 split compounds only in the language of their text. Version 4 lacked the SKUs as the
-/// feed shortens them. Version 5 lacked the prices and options of each variant. Version 6 had list
-/// prices during a sale. Version 7 lacked redirects and the texts for search engines.
-/// Version 8 had only the words of tags.
-pub(crate) const CONTENT: u32 = 9;
+/// Version of what the documents contain. An index with another one is created again. Raise it also
+/// with each minor version of `frostem`, which changes stems.
+pub(crate) const CONTENT: u32 = 10;
 
 pub(crate) const FIRST_WITH_TAGS: u32 = 9;
 
