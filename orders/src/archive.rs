@@ -219,7 +219,7 @@ async fn archive_movements(
     Ok(())
 }
 
-pub async fn archive(args: ArchiveArgs) -> anyhow::Result<ExitCode> {
+pub(crate) async fn archive(args: ArchiveArgs) -> anyhow::Result<ExitCode> {
     let now = OffsetDateTime::now_utc();
     let before = now - args.older_than;
     fs::create_dir_all(&args.to).with_context(|| format!("cannot create {}", args.to.display()))?;

@@ -17,7 +17,7 @@ use crate::config::{MAX_SKEW, ReconcileArgs};
 const NO_ANSWER: &str = "the inventory does not answer; repeat the command";
 
 /// `orders reconcile`: one pass, with a report.
-pub async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
+pub(crate) async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     let inventory =
         InventoryClient::new(args.inventory).with_tls(args.inventory_tls.open()?.as_ref());
     let sql = orders_db::pool(&args.database.url)?;

@@ -10,7 +10,7 @@ use crate::{config::ServeArgs, features::Features, routes, schema::SchemaKeeper}
 
 /// Serves one region until `shutdown`. Starts and serves also while PostgreSQL or Redis is
 /// unavailable.
-pub async fn serve(
+pub(crate) async fn serve(
     args: ServeArgs,
     listeners: Listeners,
     shutdown: CancellationToken,

@@ -17,8 +17,7 @@ use storefront_service::{
     jobs::{Job, Jobs},
 };
 
-pub use self::command::PaymentProviderArgs;
-pub(crate) use self::command::run_command;
+pub(crate) use self::command::{PaymentProviderArgs, run_command};
 use self::signs::Signs;
 
 /// The name of the job, and of its condition in `/readyz`.

@@ -8,7 +8,7 @@ use storefront_service::{
     background_context,
     jobs::{Job, skip_failed},
 };
-use storefront_types::{MAX_PAGE_LIMIT, Sku};
+use storefront_types::MAX_PAGE_LIMIT;
 
 use crate::{
     app::App,

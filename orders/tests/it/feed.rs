@@ -5,7 +5,7 @@ mod warehouse;
 use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
-use sqlx::{Connection, Executor, PgConnection};
+use sqlx::{Connection, PgConnection};
 use storefront_token::Permission;
 use test_support::{Staff, eventually, saw, until};
 use uuid::Uuid;

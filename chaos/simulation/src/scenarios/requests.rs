@@ -1,19 +1,16 @@
 //! Repeated, changed and late requests, without any fault.
 
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 
 use orders_api::{CheckoutQuote, CheckoutRequest};
 use orders_checkout::{Bought, CheckoutCall, Clock, NotBought, WantedCurrency};
 use orders_payments::PaymentState;
 use serde_json::{from_value, json};
-use storefront_types::{CallContext, OrderId, ReservationId, ShopperId, Sku};
+use storefront_types::{OrderId, ShopperId, Sku};
 use tokio::time::sleep;
 
 use super::{Guest, by_card, with_cart};
-use crate::{
-    faults::Region, merchant::SCARCE, provider::DECLINED_CARD, redis::Data, shop::Shop,
-    world::World,
-};
+use crate::{faults::Region, merchant::SCARCE, redis::Data, shop::Shop, world::World};
 
 async fn with_cup() -> Guest {
     let shop = Shop::with_payments(&Arc::new(World::calm()), true);
