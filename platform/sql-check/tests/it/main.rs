@@ -3,6 +3,8 @@
 //! The statements come from the source files, so this test links no service. It fails on SQL whose
 //! text it cannot evaluate, unless a `// Dynamic SQL: reason` comment stands above the statement.
 
+#![allow(clippy::unwrap_used, reason = "a failed expectation ends the test")]
+
 mod queries;
 mod schema;
 mod source;
