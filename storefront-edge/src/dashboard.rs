@@ -10,7 +10,7 @@ use http::{
     uri::{Authority, PathAndQuery, Scheme},
 };
 use storefront_edge_server::Peer;
-use storefront_tls::{Connector, HttpClient};
+use storefront_tls::{Connector, HttpClient, RequestBody};
 
 /// Longest wait for the head of a response. Staff upload product files of up to 1 GiB.
 const RESPONSE_LIMIT: Duration = Duration::from_secs(60 * 60);
@@ -32,7 +32,7 @@ const UNAVAILABLE: &str = "The dashboard does not respond. Reload the page in a 
 pub(crate) struct Dashboard {
     domain: String,
     address: Authority,
-    client: HttpClient<Body>,
+    client: HttpClient,
 }
 
 /// The `Host` of HTTP/1.1, or the authority of HTTP/2.
@@ -96,7 +96,7 @@ impl Dashboard {
 
     pub(crate) async fn forward(&self, request: Request<Body>, peer: Peer) -> Response<Body> {
         let exchange = async {
-            let request = self.outgoing(request, peer)?;
+            let request = self.outgoing(request, peer)?.map(RequestBody::streamed);
             anyhow::Ok(tokio::time::timeout(RESPONSE_LIMIT, self.client.send(request)).await??)
         };
         match exchange.await {

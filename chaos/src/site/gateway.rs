@@ -13,7 +13,7 @@ use http::{HeaderValue, Method, Request, Response, header};
 use hyper::{body::Incoming, server::conn::http1, service::service_fn};
 use hyper_util::rt::TokioIo;
 use storefront_failover::REPORT_PATH;
-use storefront_tls::{Connector, HttpClient};
+use storefront_tls::{Connector, HttpClient, RequestBody};
 use tokio::{net::TcpListener, sync::Semaphore, time::sleep};
 
 /// The server may be on another continent.
@@ -49,7 +49,7 @@ impl Paths {
 struct Gateway {
     /// `https://host:port`. Like the header `Host`, it lacks the default port.
     origin: String,
-    client: HttpClient<Incoming>,
+    client: HttpClient,
     paths: Paths,
     is_first: AtomicBool,
 }
@@ -105,7 +105,7 @@ impl Gateway {
         if let Some(origin) = headers.get_mut(header::ORIGIN) {
             *origin = HeaderValue::from_str(&self.origin)?;
         }
-        let response = self.client.send(request).await;
+        let response = self.client.send(request.map(RequestBody::streamed)).await;
         // The load sees no reason. A failure of the first request is most likely one of the site file.
         if self.is_first.swap(false, Ordering::Relaxed)
             && let Err(error) = &response

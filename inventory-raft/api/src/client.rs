@@ -17,9 +17,10 @@ use std::{sync::Arc, time::Duration};
 use bytes::Bytes;
 use futures_util::{Stream, StreamExt, TryStreamExt};
 use http::{HeaderName, HeaderValue, Method, Request, header::CONTENT_TYPE};
-use http_body_util::{BodyExt, Full};
+use http_body_util::BodyExt;
 use storefront_tls::{
-    Connector, ExpectedPeer, HttpClient, RequestError, Tls, TlsError, TlsPaths, keep_resolved,
+    Connector, ExpectedPeer, HttpClient, RequestBody, RequestError, Tls, TlsError, TlsPaths,
+    keep_resolved,
 };
 use storefront_types::{CallContext, Page, Problem, ProblemType, ReservationId, Sku};
 use tokio::time::timeout;
@@ -69,7 +70,7 @@ pub enum ClientError {
 /// Clones share their connections and the known leader.
 #[derive(Clone, Debug)]
 pub struct InventoryClient {
-    http: HttpClient<Full<Bytes>>,
+    http: HttpClient,
     members: Arc<Members>,
     deadline: Duration,
     witness: Option<Arc<Witness>>,
@@ -433,7 +434,7 @@ fn request(
     address: &str,
     path: &str,
     body: Option<&Bytes>,
-) -> http::Result<Request<Full<Bytes>>> {
+) -> http::Result<Request<RequestBody>> {
     let method = if body.is_some() {
         Method::POST
     } else {

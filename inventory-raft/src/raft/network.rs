@@ -27,7 +27,7 @@ use axum::{
 use base64::{Engine, engine::general_purpose::STANDARD};
 use futures_util::{Stream, StreamExt, TryStreamExt, future::BoxFuture, stream::BoxStream};
 use http::{Request as Sent, StatusCode, request::Builder};
-use http_body_util::{BodyExt, Full, Limited, StreamBody, combinators::UnsyncBoxBody};
+use http_body_util::{BodyExt, Limited, StreamBody};
 use hyper::body::{Frame, Incoming};
 use openraft::{
     OptionalSend, RaftNetworkFactory, RaftNetworkV2,
@@ -39,7 +39,7 @@ use openraft::{
     },
 };
 use serde::{Serialize, de::DeserializeOwned};
-use storefront_tls::{Connector, ExpectedPeer, HttpClient, Tls};
+use storefront_tls::{Connector, ExpectedPeer, HttpClient, RequestBody, Tls};
 use tokio::{
     sync::watch,
     time::{Instant, timeout},
@@ -83,11 +83,8 @@ const SETUP_TTLS: u32 = 4;
 
 type Rpc<T> = Result<T, RPCError<TypeConfig>>;
 
-type PeerBody = UnsyncBoxBody<Bytes, io::Error>;
-type PeerClient = HttpClient<PeerBody>;
-
 /// The client of each node, and whether the last request failed.
-type PeerClients = BTreeMap<u64, (PeerClient, Arc<AtomicBool>)>;
+type PeerClients = BTreeMap<u64, (HttpClient, Arc<AtomicBool>)>;
 
 /// Makes links to peers. All links to one peer share its connections.
 #[derive(Clone)]
@@ -170,7 +167,7 @@ impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
 pub(super) struct PeerLink {
     auth: PeerAuth,
     contact: QuorumContact,
-    http: PeerClient,
+    http: HttpClient,
     /// True after a failed request. Only the first failure and the recovery are logged, because a
     /// leader sends ten heartbeats a second.
     is_failing: Arc<AtomicBool>,
@@ -186,14 +183,12 @@ pub(crate) fn unreachable_peer(error: &(impl Error + 'static)) -> RPCError<TypeC
     RPCError::Unreachable(Unreachable::new(error))
 }
 
-fn whole(bytes: Vec<u8>) -> PeerBody {
-    Full::from(bytes)
-        .map_err(|never| match never {})
-        .boxed_unsync()
+fn whole(bytes: Vec<u8>) -> RequestBody {
+    Bytes::from(bytes).into()
 }
 
-fn streamed(chunks: impl Stream<Item = io::Result<Bytes>> + Send + 'static) -> PeerBody {
-    StreamBody::new(chunks.map_ok(Frame::data)).boxed_unsync()
+fn streamed(chunks: impl Stream<Item = io::Result<Bytes>> + Send + 'static) -> RequestBody {
+    RequestBody::streamed(StreamBody::new(chunks.map_ok(Frame::data)))
 }
 
 impl PeerLink {
@@ -205,7 +200,7 @@ impl PeerLink {
     }
 
     /// Returns when the head of the response has arrived.
-    async fn send(self, request: http::Result<Sent<PeerBody>>) -> io::Result<Incoming> {
+    async fn send(self, request: http::Result<Sent<RequestBody>>) -> io::Result<Incoming> {
         let target = self.target;
         let is_failing = self.is_failing.clone();
         let sent = self.exchange(request).await;
@@ -219,7 +214,7 @@ impl PeerLink {
         sent
     }
 
-    async fn exchange(self, request: http::Result<Sent<PeerBody>>) -> io::Result<Incoming> {
+    async fn exchange(self, request: http::Result<Sent<RequestBody>>) -> io::Result<Incoming> {
         let asked = Instant::now();
         let response = self
             .http
@@ -255,7 +250,7 @@ impl PeerLink {
 
     async fn ask<A: DeserializeOwned>(
         &self,
-        request: http::Result<Sent<PeerBody>>,
+        request: http::Result<Sent<RequestBody>>,
     ) -> io::Result<A> {
         let response = self.clone().send(request).await?;
         let bytes = Limited::new(response, MAX_MESSAGE_BYTES)

@@ -3,13 +3,11 @@
 
 use std::{io, sync::Arc, time::Duration};
 
-use bytes::Bytes;
 use futures_util::future::join_all;
 use http::Request;
-use http_body_util::Empty;
 use inventory_api::paths;
 use openraft::async_runtime::WatchReceiver;
-use storefront_tls::{Connector, ExpectedPeer, HttpClient, Tls};
+use storefront_tls::{Connector, ExpectedPeer, HttpClient, RequestBody, Tls};
 use tokio::{sync::watch, task::JoinHandle, time::timeout};
 
 use super::{
@@ -77,7 +75,7 @@ impl Pings {
         let connector = Connector::of(self.tls.as_ref(), ExpectedPeer::Node(id)).within(limit);
         let request = Request::get(format!("http://{}{}", peer.client, paths::CLUSTER));
         self.ping(id, Port::Client, limit, async move {
-            let request = request.body(Empty::<Bytes>::new());
+            let request = request.body(RequestBody::empty());
             let request = request.map_err(io::Error::other)?;
             let response = HttpClient::new(connector).send(request).await;
             response.map(drop).map_err(io::Error::other)

@@ -6,17 +6,16 @@ use std::{
     time::Duration,
 };
 
-use bytes::Bytes;
 use disk_faults::{DiskFaults, Undone};
 use http::Request;
-use http_body_util::{BodyExt, Empty};
+use http_body_util::BodyExt;
 use inventory_api::{
     ClusterView, InventoryClient, LineRequest, Memo, Outcome, OutcomeCode, PurchaseRequest,
     ReceiveRequest, paths,
 };
 use local_servers::free_listener;
 use serde::de::DeserializeOwned;
-use storefront_tls::{Connector, ExpectedPeer, HttpClient, Tls};
+use storefront_tls::{Connector, ExpectedPeer, HttpClient, RequestBody, Tls};
 use storefront_types::{CallContext, CommandId, Quantity, ReservationId, Sku};
 use tempfile::TempDir;
 use test_support::{Client, eventually, until};
@@ -307,7 +306,7 @@ impl Cluster {
     pub(crate) async fn ask<T: DeserializeOwned>(&self, at: usize, path: &str) -> Option<T> {
         let http = HttpClient::new(Connector::of(self.tls(), ExpectedPeer::AnyNode));
         let request = Request::get(format!("http://{}{path}", self.nodes[at].client))
-            .body(Empty::<Bytes>::new())
+            .body(RequestBody::empty())
             .unwrap();
         let body = http
             .send(request)

@@ -7,9 +7,9 @@ use std::{
 
 use bytes::Bytes;
 use http::{Method, Request, Response, StatusCode, Uri, header, request::Builder};
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Limited};
 use serde_json::Value;
-use storefront_tls::{Connector, HttpClient};
+use storefront_tls::{Connector, HttpClient, RequestBody};
 
 use crate::{
     messages::{Authorisation, PaymentError},
@@ -79,7 +79,7 @@ impl From<Failed> for Authorisation {
 /// A client for one server. It follows no redirects, because no other server may get the API key.
 #[derive(Clone)]
 pub(crate) struct Client {
-    http: HttpClient<Full<Bytes>>,
+    http: HttpClient,
     base: String,
     pacing: Arc<Mutex<Pacing>>,
 }
@@ -151,7 +151,7 @@ impl Client {
         body: impl Into<Bytes>,
     ) -> Result<Response<Value>, Failed> {
         let request = request
-            .body(Full::new(body.into()))
+            .body(body.into())
             .map_err(|error| Failed::NotSent(error.to_string()))?;
         let endpoint = endpoint(&request);
         let priority = PRIORITY.try_with(|own| *own).unwrap_or(Priority::Shopper);
@@ -185,10 +185,10 @@ impl Client {
         self.pacing.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    async fn send_once(&self, request: Request<Full<Bytes>>) -> Result<Response<Value>, Failed> {
+    async fn send_once(&self, request: Request<Bytes>) -> Result<Response<Value>, Failed> {
         let answer = self
             .http
-            .send(request)
+            .send(request.map(RequestBody::from))
             .await
             .map_err(|failed| match failed {
                 storefront_tls::RequestError::NoAnswer(_) => Failed::NoAnswer(failed.to_string()),

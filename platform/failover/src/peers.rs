@@ -7,10 +7,12 @@ use std::{
 
 use bytes::Bytes;
 use http::{HeaderValue, Method, Request, Response, Uri, header};
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use serde::Serialize;
-use storefront_tls::{Connector, HttpClient, RequestError, keep_resolved, service_connector};
+use storefront_tls::{
+    Connector, HttpClient, RequestBody, RequestError, keep_resolved, service_connector,
+};
 use storefront_types::CallContext;
 use tokio::task::JoinSet;
 
@@ -60,7 +62,7 @@ struct Instance {
 /// Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct Peers {
-    http: HttpClient<Full<Bytes>>,
+    http: HttpClient,
     instances: Arc<[Instance]>,
     /// Time limit for each instance.
     limit: Duration,
@@ -214,7 +216,7 @@ impl Peers {
         let uri: Uri = format!("http://{address}{path}")
             .parse()
             .map_err(unavailable)?;
-        let mut sent = Request::new(Full::new(request.body().clone()));
+        let mut sent = Request::new(RequestBody::from(request.body().clone()));
         *sent.method_mut() = request.method().clone();
         *sent.uri_mut() = uri;
         *sent.headers_mut() = request.headers().clone();

@@ -3,10 +3,9 @@
 
 use std::{sync::Arc, time::Duration};
 
-use bytes::Bytes;
 use http::{Request, StatusCode};
-use http_body_util::{BodyExt, Full, Limited};
-use storefront_tls::HttpClient;
+use http_body_util::{BodyExt, Limited};
+use storefront_tls::{HttpClient, RequestBody};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Distances, Health, REPORT_PATH, Report, State};
@@ -31,7 +30,7 @@ pub const PROBE_RARELY: Duration = Duration::from_secs(30);
 /// Opens and closes the circuit breaker of an instance, and keeps its report. Calls `changed` with
 /// each new state. Never returns.
 pub async fn probe_instance(
-    http: &HttpClient<Full<Bytes>>,
+    http: &HttpClient,
     address: &str,
     health: &Health,
     pause: Duration,
@@ -58,9 +57,12 @@ pub async fn probe_instance(
 }
 
 /// `None` if the instance fails. `Some(None)` if it responds without a report.
-async fn ask(http: &HttpClient<Full<Bytes>>, address: &str) -> Option<Option<Report>> {
+async fn ask(http: &HttpClient, address: &str) -> Option<Option<Report>> {
     let request = Request::get(format!("http://{address}{REPORT_PATH}"));
-    let response = http.send(request.body(Full::default()).ok()?).await.ok()?;
+    let response = http
+        .send(request.body(RequestBody::empty()).ok()?)
+        .await
+        .ok()?;
     let status = response.status();
     let body = Limited::new(response.into_body(), MAX_REPORT_BYTES);
     let body = body.collect().await.map(|body| body.to_bytes());

@@ -3,13 +3,13 @@
 use std::{error::Error as StdError, fmt, time::Duration};
 
 use http::{Request, Response};
-use hyper::body::{Body, Incoming};
+use hyper::body::Incoming;
 use hyper_util::{
     client::legacy::{Client, Error},
     rt::{TokioExecutor, TokioTimer},
 };
 
-use crate::{Connector, refusal};
+use crate::{Connector, RequestBody, refusal};
 
 /// Limit of idle connections per node. A burst may open more, which close afterwards.
 const MAX_IDLE: usize = 256;
@@ -19,20 +19,12 @@ const MAX_IDLE: usize = 256;
 pub const POOL_IDLE_TIMEOUT: Duration = Duration::from_secs(25);
 
 /// An HTTP client. Clones are cheap and share their connections.
-pub struct HttpClient<B> {
-    client: Client<Connector, B>,
+#[derive(Clone)]
+pub struct HttpClient {
+    client: Client<Connector, RequestBody>,
 }
 
-// `derive(Clone)` would require `B: Clone`, which request bodies do not implement.
-impl<B> Clone for HttpClient<B> {
-    fn clone(&self) -> Self {
-        Self {
-            client: self.client.clone(),
-        }
-    }
-}
-
-impl<B> fmt::Debug for HttpClient<B> {
+impl fmt::Debug for HttpClient {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("HttpClient").finish_non_exhaustive()
     }
@@ -61,12 +53,15 @@ fn root(error: &Error) -> String {
     cause.to_string()
 }
 
-impl<B> HttpClient<B>
-where
-    B: Body + Send + 'static + Unpin,
-    B::Data: Send,
-    B::Error: Into<Box<dyn StdError + Send + Sync>>,
-{
+fn classify(error: Error) -> RequestError {
+    match refusal::refused_us(&error).or_else(|| refusal::refused_them(&error)) {
+        Some(why) => RequestError::Untrusted(why),
+        None if error.is_connect() => RequestError::NoConnection(error),
+        None => RequestError::NoAnswer(error),
+    }
+}
+
+impl HttpClient {
     pub fn new(connector: Connector) -> Self {
         let mut builder = Client::builder(TokioExecutor::new());
         builder
@@ -80,14 +75,12 @@ where
 
     /// Sends a request. Its URI needs a host and a port. This function has no deadline: wrap it in
     /// a timeout.
-    pub async fn send(&self, request: Request<B>) -> Result<Response<Incoming>, RequestError> {
-        self.client.request(request).await.map_err(|error| {
-            let untrusted = refusal::refused_us(&error).or_else(|| refusal::refused_them(&error));
-            match untrusted {
-                Some(why) => RequestError::Untrusted(why),
-                None if error.is_connect() => RequestError::NoConnection(error),
-                None => RequestError::NoAnswer(error),
-            }
-        })
+    pub fn send(
+        &self,
+        request: Request<RequestBody>,
+    ) -> impl Future<Output = Result<Response<Incoming>, RequestError>> + Send + use<> {
+        // Each crate that awaits an `async` block compiles it again, so hyper is called outside.
+        let response = self.client.request(request);
+        async move { response.await.map_err(classify) }
     }
 }

@@ -4,11 +4,11 @@ use std::{path::Path, time::Duration};
 
 use bytes::Bytes;
 use http::{Request, Response, StatusCode};
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use tokio::time::{Instant, timeout_at};
 
-use crate::{Connector, HttpClient, TlsError};
+use crate::{Connector, HttpClient, RequestBody, TlsError};
 
 /// Size limit of a response. The largest ones are pictures, which may be as large as uploaded ones.
 const MAX_BYTES: usize = 15 * 1024 * 1024;
@@ -24,9 +24,9 @@ pub struct PublicError(String);
 /// could lead into the private network. Cheap to clone.
 #[derive(Clone, Debug)]
 pub struct PublicClient {
-    encrypted: HttpClient<Full<Bytes>>,
+    encrypted: HttpClient,
     /// For servers on the same machine.
-    plain: HttpClient<Full<Bytes>>,
+    plain: HttpClient,
     limit: Duration,
 }
 
@@ -111,7 +111,7 @@ impl PublicClient {
         } else {
             &self.plain
         };
-        http.send(request.map(Full::new))
+        http.send(request.map(RequestBody::from))
             .await
             .map_err(|error| PublicError(error.to_string()))
     }

@@ -18,14 +18,13 @@ use axum::{
     extract::{Path as UrlPath, Query, State},
     response::{IntoResponse, Response},
 };
-use bytes::Bytes;
 use futures_util::TryStreamExt;
 use http::{Request, StatusCode, header};
-use http_body_util::{BodyExt, Empty};
+use http_body_util::BodyExt;
 use hyper::body::Incoming;
 use serde::{Deserialize, Serialize};
 use storefront_service::ProblemResponse;
-use storefront_tls::{HttpClient, service_connector};
+use storefront_tls::{HttpClient, RequestBody, service_connector};
 use storefront_types::ProblemType;
 use time::OffsetDateTime;
 use tokio::{fs::File, io::AsyncWriteExt, time::timeout};
@@ -205,7 +204,7 @@ pub(crate) async fn file(
 
 /// Fetches the index of the writer.
 pub(super) struct Follower {
-    http: HttpClient<Empty<Bytes>>,
+    http: HttpClient,
     folder: PathBuf,
     generation: Option<String>,
     /// Searches use `generation`. Until then, each fetch repeats it.
@@ -251,7 +250,7 @@ impl Follower {
     async fn get(&self, url: &str) -> anyhow::Result<Incoming> {
         let request = Request::get(url)
             .header(header::ACCEPT, "*/*")
-            .body(Empty::new())?;
+            .body(RequestBody::empty())?;
         let response = timeout(READ_TIMEOUT, self.http.send(request))
             .await
             .context("no response in time")??;

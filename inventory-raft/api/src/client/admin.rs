@@ -5,7 +5,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::future::join_all;
 use http::{Method, Request, Response, StatusCode, header::CONTENT_TYPE};
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Limited};
 use hyper::body::Incoming;
 use serde::{Serialize, de::DeserializeOwned};
 use storefront_tls::{Connector, ExpectedPeer, HttpClient, RequestError, Tls, TlsError, TlsPaths};
@@ -64,7 +64,7 @@ pub enum AdminError {
 /// Sends requests to nodes.
 #[derive(Clone, Debug)]
 pub struct AdminClient {
-    http: HttpClient<Full<Bytes>>,
+    http: HttpClient,
     nodes: Vec<String>,
     timeout: Duration,
 }

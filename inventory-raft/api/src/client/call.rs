@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use bytes::Bytes;
 use futures_util::{StreamExt, stream::FuturesUnordered};
 use http::{Request, StatusCode, header::HeaderMap};
-use http_body_util::{BodyExt, Full, Limited};
+use http_body_util::{BodyExt, Limited};
 use serde::{Serialize, de::DeserializeOwned};
-use storefront_tls::RequestError;
+use storefront_tls::{RequestBody, RequestError};
 use storefront_types::{CallContext, Problem};
 use tokio::time::timeout;
 
@@ -307,7 +307,7 @@ impl InventoryClient {
     async fn exchange(
         &self,
         address: &str,
-        mut request: Request<Full<Bytes>>,
+        mut request: Request<RequestBody>,
         witness: Option<&Witness>,
     ) -> Attempt {
         let shown = witness.map(|witness| witness.show(request.headers_mut()));

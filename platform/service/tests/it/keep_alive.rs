@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use axum::{Extension, Router, routing};
-use bytes::Bytes;
 use http::Request;
-use http_body_util::{BodyExt, Empty};
+use http_body_util::BodyExt;
 use storefront_service::{PortAccess, RemoteAddress, serve_routes};
-use storefront_tls::{Connector, HttpClient};
+use storefront_tls::{Connector, HttpClient, RequestBody};
 use tokio::{net::TcpListener, time};
 use tokio_util::sync::CancellationToken;
 
@@ -24,7 +23,7 @@ async fn a_client_leaves_an_idle_connection_seconds_before_the_service_closes_it
         time::pause();
         time::advance(Duration::from_secs(idle_seconds)).await;
         time::resume();
-        let request = Request::get(&url).body(Empty::<Bytes>::new()).unwrap();
+        let request = Request::get(&url).body(RequestBody::empty()).unwrap();
         let body = client.send(request).await.unwrap().into_body();
         body.collect().await.unwrap().to_bytes()
     };

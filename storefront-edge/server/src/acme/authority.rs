@@ -13,7 +13,7 @@ use instant_acme::{
 use p256::{SecretKey, pkcs8::EncodePrivateKey};
 use rcgen::{CertificateParams, DistinguishedName, KeyPair};
 use sha2::{Digest, Sha256};
-use storefront_tls::{Connector, HttpClient};
+use storefront_tls::{Connector, HttpClient, RequestBody};
 use tokio::sync::OnceCell;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
 
@@ -110,16 +110,16 @@ fn signing_request(names: &[String]) -> Result<(String, Vec<u8>), rcgen::Error> 
     Ok((key.serialize_pem(), request.der().to_vec()))
 }
 
-struct Client(HttpClient<BodyWrapper<Bytes>>);
+struct Client(HttpClient);
 
 impl instant_acme::HttpClient for Client {
     fn request(
         &self,
         request: Request<BodyWrapper<Bytes>>,
     ) -> Pin<Box<dyn Future<Output = Result<BytesResponse, Error>> + Send>> {
-        let http = self.0.clone();
+        let response = self.0.send(request.map(RequestBody::streamed));
         Box::pin(async move {
-            http.send(request)
+            response
                 .await
                 .map(BytesResponse::from)
                 .map_err(|error| Error::Other(error.into()))
