@@ -219,7 +219,7 @@ async fn an_upgrade_releases_addresses_that_the_first_version_blocked() {
     let mut released = sqlx::migrate!();
     released.migrations.to_mut().truncate(5);
     released.run(&mut sql).await.unwrap();
-    // The first version stored no reason, so nobody can tell a wrong block from a right one.
+    // This schema stores no reason, so nobody can tell a wrong block from a right one.
     let block =
         "insert into blocked_address (address, reason) values ($1, $2) on conflict do nothing";
     for (address, reason) in [(ADA, "bounced"), ("eve@example.org", "stopped")] {

@@ -195,7 +195,7 @@ impl Documents {
         let issued = self.issued(order, kind, version).await?;
         let content = match &issued.content {
             Some(content) => content.clone(),
-            // A former version has just issued it.
+            // An older row can have a number and no content.
             None => {
                 let due = Due {
                     order: order.id,

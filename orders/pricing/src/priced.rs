@@ -37,12 +37,11 @@ pub struct Priced {
     /// Units that were not in stock at the time of the quote.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub backordered: BTreeMap<Sku, u32>,
-    /// The language in which the shopper bought, such as `de`. Carts and orders of former versions
-    /// lack it.
+    /// The language in which the shopper bought, such as `de`. Absent in older carts and orders.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub language: Option<String>,
-    /// The shop's time zone, if the shopper pays later. The time to pay ends with a day in it. Orders
-    /// of former versions lack it, and keep the minute that their shoppers were told.
+    /// The shop's time zone, if the shopper pays later. The time to pay ends with a day in it. Older
+    /// orders lack it, and keep the minute that their shoppers were told.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub time_zone: Option<String>,
     /// Whom the invoice names. Only orders have it.
@@ -51,7 +50,7 @@ pub struct Priced {
     /// The platform that sent the shopper. It is the first tag of the order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub via: Option<String>,
-    /// As they were at the time of the quote. Carts and orders of former versions lack them.
+    /// As they were at the time of the quote. Absent in older carts and orders.
     #[serde(default, skip_serializing_if = "Names::is_empty")]
     pub names: Names,
 }

@@ -19,7 +19,7 @@ const FILED_BY_REGION: [&str; 3] = ["CA", "IN", "US"];
 #[serde(default)]
 #[non_exhaustive]
 pub struct TaxBasis {
-    /// `None` for a whole country, and in the orders of former versions.
+    /// `None` for a whole country, and in older orders.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub jurisdiction: Option<Jurisdiction>,
     #[serde(skip_serializing_if = "Option::is_none")]

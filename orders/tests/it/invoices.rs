@@ -11,7 +11,7 @@ use super::{
     running::{Running, as_owner, new_guest},
 };
 
-/// Brings the orders of a former version into the queue.
+/// Brings paid orders without invoices into the queue.
 const NUMBER_PAID_ORDERS: &str = include_str!("../../migrations/0019_number_paid_orders.sql");
 
 /// A shop with lamps, and a colleague who may do everything.
@@ -474,7 +474,7 @@ async fn old_invoices_get_their_numbers_before_their_content() {
         shop.number(&ids[nth], "invoice").await;
     }
     shop.orders.run_job("documents").await;
-    // A former version left paid orders without invoices. Nobody can read them for a moment.
+    // Older paid orders have no invoices. Nobody can read them for a moment.
     let mut sql = shop.running.sql().await;
     let released = "update order_transition set at = at - interval '30 days';
          alter table order_item rename to order_item_elsewhere;

@@ -10,7 +10,7 @@ use super::{
 };
 
 /// Documents of 40 days, in no order of time. Few products sell often, and a tenth goes back. Every
-/// seventh document gets its content later, like those of a former version.
+/// seventh document gets its content later, like older ones.
 const DOCUMENTS: &str = "
     create temporary table planned as
     select nth, case when nth % 10 = 0 then 'credit_note' else 'invoice' end as kind, md5(nth::text)::uuid as order_id,

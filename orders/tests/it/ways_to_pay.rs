@@ -235,7 +235,7 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
     assert_eq!(waits.len(), 1, "{waits:?}");
     assert_eq!(waits[0]["order_id"], invoice.as_str());
 
-    // A former version cancels an order, and does not know the list.
+    // A cancelled order has remained in the list.
     let left = "insert into awaited_payment (order_id, way, missing, cancel_at) values ($1, 'bank_transfer', 6000, now())";
     sqlx::query(left)
         .bind(id.parse::<Uuid>().unwrap())
@@ -268,7 +268,7 @@ async fn the_days_of_an_invoice_count_from_its_parcel_and_end_with_a_day() {
     }
     let id = &ids[0];
     let mut sql = running.sql().await;
-    // The goods take a month to make, and a former version has noted a deadline.
+    // The goods take a month to make, and an older row has a deadline.
     let late = "with old as (update shop_order set placed_at = placed_at - interval '30 days' where id = $1::text::uuid)
                 update awaited_payment set cancel_at = now() where order_id = $1::text::uuid";
     sqlx::query(late).bind(id).execute(&mut sql).await.unwrap();

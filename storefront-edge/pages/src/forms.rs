@@ -341,7 +341,7 @@ impl CheckoutForm {
 
     pub(crate) fn from_cookie(headers: &HeaderMap) -> Option<Self> {
         let form = cookies::get(headers, FORM_COOKIE)?;
-        // The former version wrote the form like a query.
+        // An older cookie has the form as a query string.
         cookies::decode(form).or_else(|| serde_urlencoded::from_str(form).ok())
     }
 }

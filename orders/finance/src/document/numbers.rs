@@ -79,7 +79,7 @@ pub(crate) struct Issued {
     pub(crate) invoice: Option<i64>,
     pub(crate) invoice_issued_at: Option<OffsetDateTime>,
     pub(crate) invoice_taxed_at: Option<OffsetDateTime>,
-    /// `None` for a document of a former version whose order is in the archive.
+    /// `None` for an older document whose order is in the archive.
     pub(crate) content: Option<Content>,
 }
 
@@ -309,8 +309,8 @@ fn key(due: &Due) -> Key {
 }
 
 /// Gives the next numbers to these documents, in their order. Instances wait for each other here,
-/// and a transaction that fails gives its numbers back. A document of a former version keeps its
-/// number, and gets its content.
+/// and a transaction that fails gives its numbers back. A document that has only a number keeps
+/// it, and gets its content.
 pub(super) async fn issue(sql: &Connections, ready: &[Ready]) -> Result<(), DatabaseError> {
     within(async {
         let mut transaction = sql.begin().await?;

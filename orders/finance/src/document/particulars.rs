@@ -46,7 +46,7 @@ impl Particulars {
         let has_parcel = quote.shipping.pick_up.is_none()
             && quote.shipping.method.as_str() != orders_api::NO_SHIPPING
             && !quote.lines.is_empty();
-        // The order of a former version has none.
+        // Absent in older orders.
         let of_address = || {
             let at = quote.shipping.pick_up.as_ref();
             let at = at.map_or(to, |place| &place.address);

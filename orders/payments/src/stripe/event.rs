@@ -235,7 +235,7 @@ mod tests {
         assert_eq!(
             read(&payment(None)),
             own,
-            "earlier versions marked no payments"
+            "older payments have no mark"
         );
     }
 

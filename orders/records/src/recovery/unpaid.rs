@@ -44,7 +44,7 @@ async fn expire(states: &StateStore, order: OrderId) -> Result<(), DatabaseError
     match states.transition(&expiry(order)).await {
         Ok(found) if found.state.balance() == 0 => {
             tracing::info!(%order, "an order has ended for which no money came in time");
-            // Former versions of `orders` end an order without a look at this list.
+            // An older row can remain in this list after its order has ended.
             states.forget_unpaid(order).await
         }
         // Some money came at the last moment, or a parcel left.

@@ -298,7 +298,7 @@ fn a_legacy_amount_has_the_tax_of_what_the_shopper_keeps_and_reaches_gift_cards_
 #[test]
 fn later_refunds_complete_the_taxes_of_legacy_ones() {
     let lamp = json!({"kind": "returned", "lines": [{"sku": "lamp", "quantity": 1, "restock": true}], "refund": 11_900});
-    // `2eb37e8e` spreads an amount over what the shopper keeps, and `dbca8713` over all goods.
+    // With `covers`, an amount is spread over what the shopper keeps, and without it over all goods.
     for (covers, left, last_tax) in [(json!({}), [48, 0], 48), (Value::Null, [126, -190], -64)] {
         let mut state = shipped(Shop::default(), &BOOK_AND_LAMP);
         let amount = json!({"kind": "refunded", "lines": [], "refund": 1_404, "covers": covers});

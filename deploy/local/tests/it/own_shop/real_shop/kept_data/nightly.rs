@@ -151,7 +151,7 @@ async fn an_interrupted_first_start_with_standbys_continues() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs root, whose database earlier releases kept in /var/tmp"]
+#[ignore = "needs root, whose older databases are in /var/tmp"]
 async fn a_database_moves_out_of_var_tmp() {
     let _turn = ONE_AT_A_TIME.acquire().await.unwrap();
     let (user, _) = stopped_shop();
