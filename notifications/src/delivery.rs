@@ -19,11 +19,11 @@ use crate::{
     bank_account::NEW_IBAN,
     batch::Batch,
     business::CurrentBusiness,
+    content::{Facts, Letter, MerchantFacts, OrderSummary, withdrawal_of},
     kind::{
         BACK_IN_STOCK, CHECKOUT_OPT_IN, CODE, Kind, MESSAGE, MerchantNews, NEWSLETTER,
         WITHDRAWAL_NOTICE,
     },
-    letter::{Facts, Letter, MerchantFacts, OrderSummary, withdrawal_of},
     look::Look,
     orders::Orders,
     payment_link::PAYMENT_LINK,

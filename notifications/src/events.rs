@@ -15,8 +15,8 @@ use time::OffsetDateTime;
 
 use crate::{
     business::CurrentBusiness,
+    content::Facts,
     kind::{CHECKOUT_OPT_IN, Kind},
-    letter::Facts,
     merchant::{self, MerchantNotifications},
     queue::{EventMessage, Queue},
     seller_part,

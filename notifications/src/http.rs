@@ -20,8 +20,8 @@ use utoipa_axum::{router::OpenApiRouter, routes};
 use crate::{
     alert::MAX_OF_ADDRESS,
     consent,
+    content::render,
     kind::CODE,
-    letter::render,
     look::Look,
     newsletter,
     queue::{CodeData, Request},

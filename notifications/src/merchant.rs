@@ -11,8 +11,8 @@ use utoipa::ToSchema;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
+    content::{Facts, MerchantFacts},
     kind::{Kind, MerchantNews},
-    letter::{Facts, MerchantFacts},
     queue::{EventMessage, Queue},
     state::database_error,
 };

@@ -16,8 +16,8 @@ use utoipa::IntoParams;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::{
+    content::render,
     kind::NEWSLETTER,
-    letter::render,
     look::Look,
     queue::Queue,
     recipient::Target,

@@ -14,7 +14,7 @@ pub(crate) use error::SendError;
 pub(crate) use push::PushServices;
 pub(crate) use sms::SmsGateway;
 
-use crate::{letter::Letter, recipient::Target};
+use crate::{content::Letter, recipient::Target};
 
 pub(crate) struct Providers {
     pub(crate) mail: MailServer,

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use storefront_service::events::Event;
 use storefront_types::{SellerId, enum_names};
 
-use crate::letter::Facts;
+use crate::content::Facts;
 
 /// A change of a seller's part of an order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -23,8 +23,8 @@ use utoipa::ToSchema;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::business::CurrentBusiness;
+use crate::content::Letter;
 use crate::kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, names};
-use crate::letter::Letter;
 use crate::look::Look;
 use crate::state::database_error;
 use crate::texts::{LOCALES, Texts, fill, texts};

@@ -14,7 +14,7 @@ use storefront_smtp::{SmtpUrl, Transport, advice};
 use uuid::Uuid;
 
 use super::error::SendError;
-use crate::letter::Letter;
+use crate::content::Letter;
 
 /// Enhanced status codes (RFC 3463) that say that the mailbox or its domain does not exist, or that
 /// the mailbox is disabled. All other refusals concern the sender, the message, or a state that

@@ -21,7 +21,7 @@ use url::{Host, Url};
 use web_push_native::{Auth, WebPushBuilder, p256::PublicKey};
 
 use super::error::SendError;
-use crate::letter::Letter;
+use crate::content::Letter;
 
 /// A browser that is offline gets the message later.
 const MESSAGE_TTL: Duration = Duration::from_secs(3 * 24 * 3600);

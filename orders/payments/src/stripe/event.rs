@@ -232,11 +232,7 @@ mod tests {
         });
         assert_eq!(read(&payment(Some("mine"))), own);
         assert_eq!(read(&payment(Some("other"))), None);
-        assert_eq!(
-            read(&payment(None)),
-            own,
-            "older payments have no mark"
-        );
+        assert_eq!(read(&payment(None)), own, "older payments have no mark");
     }
 
     #[test]
