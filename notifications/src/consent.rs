@@ -66,7 +66,7 @@ async fn apply(
         return Ok(());
     }
     let statement = if is_given {
-        // No letter has asked, so the limits for letters start from the epoch.
+        // No e-mail has asked, so the limits for e-mails start from the epoch.
         format!(
             "insert into newsletter as before (address, language, asked_at, confirmed_at, source)
              select address, language, 'epoch', at, source from ({CHANGES}) change

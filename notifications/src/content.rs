@@ -306,7 +306,7 @@ pub(crate) fn withdrawal_of<'a>(detail: &'a OrderDetail, facts: &Facts) -> Optio
 
 /// A message in one language.
 #[derive(Clone, Debug, Serialize)]
-pub(crate) struct Letter {
+pub(crate) struct MessageContent {
     language: &'static str,
     pub(crate) shop: String,
     pub(crate) look: Look,
@@ -332,7 +332,7 @@ pub(crate) struct Letter {
     pub(crate) unsubscribe: Option<String>,
 }
 
-impl Letter {
+impl MessageContent {
     /// `stop` is the link "this was not me".
     pub(crate) fn order(
         texts: &Texts,
@@ -462,14 +462,14 @@ impl Letter {
     pub(crate) fn withdrawal_notice(texts: &Texts, shop: &str, order: OrderSummary) -> Self {
         let link = order.link.as_deref().unwrap_or_default();
         let values = [("number", order.number.as_str()), ("link", link)];
-        let letter = Self::account(texts, shop, WITHDRAWAL_NOTICE, &values);
+        let content = Self::account(texts, shop, WITHDRAWAL_NOTICE, &values);
         Self {
             items: order.items,
             link: order.link.map(|url| Link {
                 label: texts.get("show-order", &[]),
                 url,
             }),
-            ..letter
+            ..content
         }
     }
 
@@ -501,15 +501,15 @@ impl Letter {
         let due_at = order.cost.parts.first().and_then(|own| own.due_at);
         let due = due_at.map(|at| fact("part-due", texts.date_in(at, zone.as_ref())));
         let number = fact("order", order.number.clone());
-        let mut letter = Self {
+        let mut content = Self {
             items: order.lines.iter().filter_map(item).collect(),
             facts: std::iter::once(number).chain(due).collect(),
             ..Self::email(texts, shop, name, &[("number", order.number.as_str())])
         };
         if order.status == OrderStatus::Placed && due_at.is_none() && !part.detail.is_paid {
-            letter.lead = texts.get("part-waits", &[]);
+            content.lead = texts.get("part-waits", &[]);
         }
-        letter
+        content
     }
 
     /// Adds the texts of the contract, because a link to them is no durable medium.
@@ -555,7 +555,7 @@ impl Letter {
     }
 
     pub(crate) fn code(texts: &Texts, shop: &str, code: &str, minutes: u16) -> Self {
-        let letter = Self::account(
+        let content = Self::account(
             texts,
             shop,
             CODE,
@@ -563,7 +563,7 @@ impl Letter {
         );
         Self {
             code: Some(code.to_owned()),
-            ..letter
+            ..content
         }
     }
 
@@ -591,12 +591,12 @@ impl Letter {
         let day = texts.day(decision.ends_on.as_deref().unwrap_or_default());
         let values = [("seller", notice.name.as_str()), ("day", &day)];
         let kind = format!("seller-{}", decision.state.as_str());
-        let mut letter = Self::email(texts, shop, &kind, &values);
+        let mut content = Self::email(texts, shop, &kind, &values);
         if !decision.reason.is_empty() {
             let reason = texts.get("seller-reason", &[("reason", &decision.reason)]);
-            letter.lead = format!("{} {reason}", letter.lead);
+            content.lead = format!("{} {reason}", content.lead);
         }
-        letter
+        content
     }
 
     pub(crate) fn new_iban(texts: &Texts, shop: &str, notice: &BankAccountNotice) -> Self {
@@ -612,7 +612,7 @@ impl Letter {
     pub(crate) fn payment_link(texts: &Texts, shop: &str, notice: PaymentLinkNotice) -> Self {
         let amount = texts.money(notice.to_pay);
         let values = [("amount", amount.as_str()), ("link", notice.url.as_str())];
-        let letter = Self::account(texts, shop, "payment-link", &values);
+        let content = Self::account(texts, shop, "payment-link", &values);
         let items = notice.lines.into_iter().map(|line| Item {
             title: line.title,
             quantity: line.quantity,
@@ -627,7 +627,7 @@ impl Letter {
                 label: texts.get("payment-link-button", &[]),
                 url: notice.url,
             }),
-            ..letter
+            ..content
         }
     }
 
@@ -643,7 +643,7 @@ impl Letter {
         url: String,
         stop: Option<String>,
     ) -> Self {
-        let letter = Self::account(
+        let content = Self::account(
             texts,
             shop,
             BACK_IN_STOCK,
@@ -661,7 +661,7 @@ impl Letter {
             link,
             stop: stop_link,
             unsubscribe: stop,
-            ..letter
+            ..content
         }
     }
 
@@ -877,23 +877,23 @@ mod tests {
     fn every_message_exists_in_every_language() {
         for name in names() {
             for language in ["en", "de"] {
-                let letter = Letter::sample(&texts(language), "Lamps & Co", name).unwrap();
-                let html = letter.html().unwrap();
-                let text = letter.text().unwrap();
+                let content = MessageContent::sample(&texts(language), "Lamps & Co", name).unwrap();
+                let html = content.html().unwrap();
+                let text = content.text().unwrap();
                 assert!(
                     html.contains("Lamps &amp; Co") && text.contains("Lamps & Co"),
                     "{html}{text}"
                 );
                 let key = format!("{name}-");
                 assert!(
-                    ![&letter.subject, &letter.lead, &letter.sms]
+                    ![&content.subject, &content.lead, &content.sms]
                         .iter()
                         .any(|text| text.contains(&key)),
-                    "{letter:?}"
+                    "{content:?}"
                 );
             }
         }
-        assert!(Letter::sample(&texts("en"), "Lamps", "order-eaten").is_none());
+        assert!(MessageContent::sample(&texts("en"), "Lamps", "order-eaten").is_none());
     }
 
     #[test]
@@ -902,12 +902,12 @@ mod tests {
             title: "Terms & conditions".to_owned(),
             text: "<h2>Delivery</h2><p>We ship with <a href=\"https://dhl.example\">DHL</a> &amp; others.</p>".to_owned(),
         };
-        let letter = Letter::sample(&texts("en"), "Lamps", "order-placed").unwrap();
-        let letter = letter.with_contract(vec![terms]);
-        let html = letter.html().unwrap();
+        let content = MessageContent::sample(&texts("en"), "Lamps", "order-placed").unwrap();
+        let content = content.with_contract(vec![terms]);
+        let html = content.html().unwrap();
         assert!(html.contains("Terms &amp; conditions"), "{html}");
         assert!(html.contains("<h2>Delivery</h2>"), "{html}");
-        let text = letter.text().unwrap();
+        let text = content.text().unwrap();
         assert!(text.contains("Terms & conditions\n\n"), "{text}");
         assert!(text.contains("& others."), "{text}");
         assert!(text.contains("https://dhl.example"), "{text}");
@@ -916,7 +916,7 @@ mod tests {
 
     #[test]
     fn a_plain_text_message_is_easy_to_read() {
-        let text = Letter::sample(&texts("en"), "Lamps", "order-cancelled")
+        let text = MessageContent::sample(&texts("en"), "Lamps", "order-cancelled")
             .unwrap()
             .text()
             .unwrap();

@@ -19,7 +19,7 @@ use crate::{
     bank_account::NEW_IBAN,
     batch::Batch,
     business::CurrentBusiness,
-    content::{Facts, Letter, MerchantFacts, OrderSummary, withdrawal_of},
+    content::{Facts, MerchantFacts, MessageContent, OrderSummary, withdrawal_of},
     kind::{
         BACK_IN_STOCK, CHECKOUT_OPT_IN, CODE, Kind, MESSAGE, MerchantNews, NEWSLETTER,
         WITHDRAWAL_NOTICE,
@@ -97,16 +97,16 @@ impl Delivery {
         let Some(to) = message.recipient.as_deref().and_then(Target::stored) else {
             return Ok("unknown");
         };
-        let (letter, topic) = match message.kind.as_str() {
+        let (content, topic) = match message.kind.as_str() {
             CODE => {
                 let CodeData { code, minutes } = CodeData::deserialize(&message.data)?;
-                (Letter::code(texts, shop, &code, minutes), None)
+                (MessageContent::code(texts, shop, &code, minutes), None)
             }
             BACK_IN_STOCK => {
                 let ProductData { title, url } = ProductData::deserialize(&message.data)?;
                 let stop = self.stop_list.link(&to, Topic::Products, &message.language);
                 (
-                    Letter::back_in_stock(texts, shop, &title, url, stop),
+                    MessageContent::back_in_stock(texts, shop, &title, url, stop),
                     Some(Topic::Products),
                 )
             }
@@ -118,32 +118,32 @@ impl Delivery {
                     .stop_list
                     .link(&to, Topic::Newsletter, &message.language);
                 (
-                    Letter::newsletter(texts, shop, confirm, stop),
+                    MessageContent::newsletter(texts, shop, confirm, stop),
                     Some(Topic::Newsletter),
                 )
             }
             NEW_IBAN => {
                 let notice = BankAccountNotice::deserialize(&message.data)?;
-                (Letter::new_iban(texts, shop, &notice), None)
+                (MessageContent::new_iban(texts, shop, &notice), None)
             }
             PAYMENT_LINK => {
                 let notice = PaymentLinkNotice::deserialize(&message.data)?;
                 (
-                    Letter::payment_link(texts, shop, notice),
+                    MessageContent::payment_link(texts, shop, notice),
                     Some(Topic::Orders),
                 )
             }
             PAYMENT_VOIDED => {
                 let amount = Money::deserialize(&message.data["amount"])?;
-                let letter = Letter::payment_voided(texts, shop, amount);
-                (letter, Some(Topic::Orders))
+                let content = MessageContent::payment_voided(texts, shop, amount);
+                (content, Some(Topic::Orders))
             }
             SELLER_NOTICE => {
                 let notice = SellerNotice::deserialize(&message.data)?;
-                (Letter::seller_notice(texts, shop, &notice), None)
+                (MessageContent::seller_notice(texts, shop, &notice), None)
             }
             MESSAGE => (
-                Letter::message(texts, shop, &message.data, None),
+                MessageContent::message(texts, shop, &message.data, None),
                 Some(Topic::Orders),
             ),
             kind => {
@@ -151,10 +151,10 @@ impl Delivery {
                     return Ok("unknown");
                 };
                 let details = NoticeDetails::deserialize(&message.data)?;
-                (Letter::notice(texts, shop, kind, &details), None)
+                (MessageContent::notice(texts, shop, kind, &details), None)
             }
         };
-        self.send(message, &to, letter, topic).await
+        self.send(message, &to, content, topic).await
     }
 
     /// Anybody can type an address into the checkout. So its owner has to confirm, unless neither the
@@ -205,8 +205,8 @@ impl Delivery {
             language => language,
         };
         let texts = &*batch.texts(&message.kind, language).await;
-        let letter = Letter::part(texts, shop, news.as_str(), &part, &facts);
-        self.send(message, &to, letter, None).await
+        let content = MessageContent::part(texts, shop, news.as_str(), &part, &facts);
+        self.send(message, &to, content, None).await
     }
 
     /// The dashboard turns these off, so they have no link that stops them, and no daily limit.
@@ -229,8 +229,9 @@ impl Delivery {
         };
         let texts = &*batch.texts(&message.kind, language).await;
         let about = (&order.detail, &facts);
-        let letter = Letter::for_merchant(texts, shop, news, about, self.admin_url.as_deref());
-        self.send(message, &to, letter, None).await
+        let content =
+            MessageContent::for_merchant(texts, shop, news, about, self.admin_url.as_deref());
+        self.send(message, &to, content, None).await
     }
 
     /// Without a `kind`, it is the notice of a withdrawal, or a colleague wrote the text.
@@ -288,7 +289,10 @@ impl Delivery {
         }
         if let Some(kind) = kind.filter(|_| is_push) {
             return self
-                .push(&browsers, &Letter::order(texts, shop, kind, order, None))
+                .push(
+                    &browsers,
+                    &MessageContent::order(texts, shop, kind, order, None),
+                )
                 .await;
         }
         let is_own = to == own;
@@ -302,25 +306,27 @@ impl Delivery {
         // The law wants this confirmation, and its recipient has just asked for it.
         if kind == Some(Kind::Withdrawn) {
             // Anyone can type the address of a stranger, as often as an order has units.
-            let letter = Letter::order(texts, shop, Kind::Withdrawn, order, None);
-            return self.send_counted(message, &to, letter, None, !is_own).await;
+            let content = MessageContent::order(texts, shop, Kind::Withdrawn, order, None);
+            return self
+                .send_counted(message, &to, content, None, !is_own)
+                .await;
         }
         // Without a topic, so that nobody can silence it by using up the recipient's daily limit.
         if message.kind == WITHDRAWAL_NOTICE {
-            let letter = Letter::withdrawal_notice(texts, shop, order);
-            return self.send(message, &to, letter, None).await;
+            let content = MessageContent::withdrawal_notice(texts, shop, order);
+            return self.send(message, &to, content, None).await;
         }
         let stop = self.stop_list.link(&to, Topic::Orders, language);
-        let letter = match kind {
+        let content = match kind {
             Some(Kind::Placed) if consumer_rules == ConsumerRules::Eu => {
                 let contract = batch.contract_texts(texts.language).await;
-                Letter::order(texts, shop, Kind::Placed, order, stop)
+                MessageContent::order(texts, shop, Kind::Placed, order, stop)
                     .with_contract(contract.map_err(Failure::Later)?)
             }
-            Some(kind) => Letter::order(texts, shop, kind, order, stop),
-            None => Letter::message(texts, shop, &message.data, Some(detail.order)),
+            Some(kind) => MessageContent::order(texts, shop, kind, order, stop),
+            None => MessageContent::message(texts, shop, &message.data, Some(detail.order)),
         };
-        self.send(message, &to, letter, Some(Topic::Orders)).await
+        self.send(message, &to, content, Some(Topic::Orders)).await
     }
 
     /// Sends a message to the browsers of an order. If one push service fails, the retry reaches
@@ -328,12 +334,12 @@ impl Delivery {
     async fn push(
         &self,
         browsers: &[PushSubscription],
-        letter: &Letter,
+        content: &MessageContent,
     ) -> Result<&'static str, Failure> {
         let mut outcome = "no-browser";
         let mut failure = None;
         for browser in browsers {
-            match self.providers.push.send(browser, letter).await {
+            match self.providers.push.send(browser, content).await {
                 Ok(()) => outcome = "sent",
                 Err(SendError::Bounced(error)) => {
                     tracing::info!(error, "a browser gets no message")
@@ -349,10 +355,10 @@ impl Delivery {
         &self,
         message: &Claimed,
         to: &Target,
-        letter: Letter,
+        content: MessageContent,
         topic: Option<Topic>,
     ) -> Result<&'static str, Failure> {
-        self.send_counted(message, to, letter, topic, topic.is_some())
+        self.send_counted(message, to, content, topic, topic.is_some())
             .await
     }
 
@@ -360,7 +366,7 @@ impl Delivery {
         &self,
         message: &Claimed,
         to: &Target,
-        mut letter: Letter,
+        mut content: MessageContent,
         topic: Option<Topic>,
         counts_towards_limit: bool,
     ) -> Result<&'static str, Failure> {
@@ -385,12 +391,12 @@ impl Delivery {
             return Ok(outcome);
         }
         let brand = self.brand.get(&background_context()).await;
-        letter.look = Look::new(&brand, &self.public_url);
+        content.look = Look::new(&brand, &self.public_url);
         if let Ok(business) = self.business.get().await {
-            letter.look.business = business;
+            content.look.business = business;
         }
-        letter.add_footer();
-        match self.providers.send(message.id, to, &letter).await {
+        content.add_footer();
+        match self.providers.send(message.id, to, &content).await {
             Ok(()) => {
                 if is_requested && let Err(error) = self.stop_list.release(to).await {
                     // An error would send the message again. The next requested one releases too.

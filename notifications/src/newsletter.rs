@@ -80,7 +80,7 @@ impl Queue {
         to: &Target,
         language: &str,
     ) -> Result<bool, sqlx::Error> {
-        // No letter has asked, so the limits for letters start from the epoch.
+        // No e-mail has asked, so the limits for e-mails start from the epoch.
         let subscribe = sqlx::query(
             "insert into newsletter as before (address, language, asked_at, confirmed_at, source)
              select $1::text, $2::text, 'epoch', now(), $3::text

@@ -14,7 +14,7 @@ pub(crate) use error::SendError;
 pub(crate) use push::PushServices;
 pub(crate) use sms::SmsGateway;
 
-use crate::{content::Letter, recipient::Target};
+use crate::{content::MessageContent, recipient::Target};
 
 pub(crate) struct Providers {
     pub(crate) mail: MailServer,
@@ -33,11 +33,11 @@ impl Providers {
         &self,
         id: Uuid,
         to: &Target,
-        letter: &Letter,
+        content: &MessageContent,
     ) -> Result<(), SendError> {
         match (to, &self.sms) {
-            (Target::Email(address), _) => self.mail.send(id, address, letter).await,
-            (Target::Phone(number), Some(gateway)) => gateway.send(number, &letter.sms).await,
+            (Target::Email(address), _) => self.mail.send(id, address, content).await,
+            (Target::Phone(number), Some(gateway)) => gateway.send(number, &content.sms).await,
             (Target::Phone(_), None) => Err(SendError::Later(
                 "the shop has no SMS gateway; set --sms-url".to_owned(),
             )),

@@ -23,7 +23,7 @@ use utoipa::ToSchema;
 use utoipa_axum::{router::OpenApiRouter, routes};
 
 use crate::business::CurrentBusiness;
-use crate::content::Letter;
+use crate::content::MessageContent;
 use crate::kind::{BACK_IN_STOCK, CODE, Kind, MESSAGE, NEWSLETTER, names};
 use crate::look::Look;
 use crate::state::database_error;
@@ -319,15 +319,15 @@ async fn preview(
     texts.country = templates.business.country().await;
     let own = checked(&name, &texts, given)?;
     let brand = templates.brand.get(&background_context()).await;
-    let letter = Letter::sample(&with_own(texts, &name, own), &brand.name, &name);
+    let content = MessageContent::sample(&with_own(texts, &name, own), &brand.name, &name);
     let business = templates.business.get().await.unwrap_or_default();
-    let html = letter
-        .and_then(|mut letter| {
+    let html = content
+        .and_then(|mut content| {
             // The dashboard serves uploaded images itself.
-            letter.look = Look::new(&brand, "");
-            letter.look.business = business;
-            letter.add_footer();
-            letter.html().ok()
+            content.look = Look::new(&brand, "");
+            content.look.business = business;
+            content.add_footer();
+            content.html().ok()
         })
         .ok_or(ProblemType::Internal)
         .map_err(ProblemResponse::from)?;
@@ -359,8 +359,14 @@ mod tests {
                     .collect();
                 let own = checked(name, &texts, Parts::from([(part.to_owned(), all)]))
                     .unwrap_or_default();
-                let letter = Letter::sample(&with_own(texts, name, own), "Lamps", name).unwrap();
-                let text = format!("{}{}{}", letter.text().unwrap(), letter.subject, letter.sms);
+                let content =
+                    MessageContent::sample(&with_own(texts, name, own), "Lamps", name).unwrap();
+                let text = format!(
+                    "{}{}{}",
+                    content.text().unwrap(),
+                    content.subject,
+                    content.sms
+                );
                 // Otherwise, a value is missing, and the default replaces the text.
                 assert!(text.contains("[Lamps]"), "{name} {part}: {text}");
             }

@@ -4,7 +4,7 @@ use orders_api::{Contact, OrderDetail};
 use serde::{Deserialize, Serialize};
 use storefront_types::OrderId;
 
-use super::{Fact, Item, Letter, Link, Units};
+use super::{Fact, Item, Link, MessageContent, Units};
 use crate::{
     kind::MerchantNews,
     receipt::Receipt,
@@ -27,7 +27,7 @@ pub(super) enum ReplyTo {
     Customer(Option<String>),
 }
 
-impl Letter {
+impl MessageContent {
     /// It has neither the customer's link nor digital goods, because several people may read the
     /// shop's mailbox.
     pub(crate) fn for_merchant(
@@ -44,14 +44,14 @@ impl Letter {
             ("name", order.delivery_address.name.as_str()),
             ("total", total.as_str()),
         ];
-        let mut letter = Self::email(texts, shop, news.as_str(), &values);
+        let mut content = Self::email(texts, shop, news.as_str(), &values);
         let fact = |key: &str, value: &str| Fact {
             name: texts.get(key, &[]),
             value: value.to_owned(),
         };
         let mut remarks = Vec::new();
         if news == MerchantNews::Ordered {
-            letter.receipt = Receipt::of(order).rows(texts);
+            content.receipt = Receipt::of(order).rows(texts);
             let waits = order.payment.as_ref().filter(|_| !detail.is_paid);
             let waits = waits.filter(|payment| payment.way.is_prepayment());
             remarks.extend(waits.map(|_| "merchant-waits"));
@@ -59,7 +59,7 @@ impl Letter {
         } else {
             for units in &facts.lines {
                 let line = order.lines.iter().find(|line| line.sku == units.sku);
-                letter.items.push(Item {
+                content.items.push(Item {
                     title: line.map_or_else(|| units.sku.to_string(), |line| line.title.clone()),
                     quantity: units.quantity,
                 });
@@ -67,26 +67,26 @@ impl Letter {
             remarks.extend(facts.is_withdrawal.then_some("merchant-withdrawal"));
         }
         for key in remarks {
-            letter.lead = format!("{}\n\n{}", letter.lead, texts.get(key, &[]));
+            content.lead = format!("{}\n\n{}", content.lead, texts.get(key, &[]));
         }
         let mut reply_to = None;
         match &detail.contact {
             Some(Contact::Email(email)) => {
-                letter.facts.push(fact("merchant-contact", email));
-                letter.reply_hint = Some(texts.get("merchant-reply", &[]));
+                content.facts.push(fact("merchant-contact", email));
+                content.reply_hint = Some(texts.get("merchant-reply", &[]));
                 reply_to = Some(email.clone());
             }
             Some(Contact::PhoneNumber(number)) => {
-                letter.facts.push(fact("merchant-contact", number));
+                content.facts.push(fact("merchant-contact", number));
             }
             None => {}
         }
-        letter.reply_to = ReplyTo::Customer(reply_to);
-        letter.link = admin_url.map(|url| Link {
+        content.reply_to = ReplyTo::Customer(reply_to);
+        content.link = admin_url.map(|url| Link {
             label: texts.get("show-order", &[]),
             url: format!("{}/orders/{}", url.trim_end_matches('/'), order.id),
         });
-        letter
+        content
     }
 
     /// Adds the business of [`Self::look`], and invites a reply if one can arrive.

@@ -14,7 +14,7 @@ use storefront_smtp::{SmtpUrl, Transport, advice};
 use uuid::Uuid;
 
 use super::error::SendError;
-use crate::content::Letter;
+use crate::content::MessageContent;
 
 /// Enhanced status codes (RFC 3463) that say that the mailbox or its domain does not exist, or that
 /// the mailbox is disabled. All other refusals concern the sender, the message, or a state that
@@ -65,10 +65,10 @@ impl MailServer {
         &self,
         id: Uuid,
         to: &Address,
-        letter: &Letter,
+        content: &MessageContent,
     ) -> Result<(), SendError> {
         let email = self
-            .email(id, to, letter)
+            .email(id, to, content)
             .map_err(|error| SendError::Later(error.to_string()))?;
         match tokio::time::timeout(self.timeout, self.transport.send(email)).await {
             Ok(Ok(_)) => Ok(()),
@@ -89,25 +89,25 @@ impl MailServer {
         }
     }
 
-    fn email(&self, id: Uuid, to: &Address, letter: &Letter) -> anyhow::Result<Message> {
+    fn email(&self, id: Uuid, to: &Address, content: &MessageContent) -> anyhow::Result<Message> {
         // Mail programs then send no automatic reply (RFC 3834).
         let automatic = HeaderValue::new(
             HeaderName::new_from_ascii_str("Auto-Submitted"),
             "auto-generated".to_owned(),
         );
-        let name = self.from.name.as_ref().unwrap_or(&letter.shop);
+        let name = self.from.name.as_ref().unwrap_or(&content.shop);
         let message = Message::builder()
             .from(Mailbox::new(Some(name.clone()), self.from.email.clone()))
             .to(Mailbox::new(None, for_servers(to)))
-            .subject(&letter.subject)
+            .subject(&content.subject)
             .message_id(Some(format!("<{id}@{}>", self.from.email.domain())))
             .raw_header(automatic);
-        let reply_to = letter.reply_address();
+        let reply_to = content.reply_address();
         let message = match reply_to.and_then(|address| address.parse::<Address>().ok()) {
             Some(address) => message.reply_to(Mailbox::new(None, for_servers(&address))),
             None => message,
         };
-        let message = match &letter.unsubscribe {
+        let message = match &content.unsubscribe {
             Some(url) => {
                 let one_click = (
                     "List-Unsubscribe-Post",
@@ -125,8 +125,8 @@ impl MailServer {
             None => message,
         };
         Ok(message.multipart(MultiPart::alternative_plain_html(
-            letter.text()?,
-            letter.html()?,
+            content.text()?,
+            content.html()?,
         ))?)
     }
 }

@@ -21,7 +21,7 @@ use url::{Host, Url};
 use web_push_native::{Auth, WebPushBuilder, p256::PublicKey};
 
 use super::error::SendError;
-use crate::content::Letter;
+use crate::content::MessageContent;
 
 /// A browser that is offline gets the message later.
 const MESSAGE_TTL: Duration = Duration::from_secs(3 * 24 * 3600);
@@ -117,7 +117,7 @@ impl PushServices {
     async fn request(
         &self,
         to: &PushSubscription,
-        letter: &Letter,
+        content: &MessageContent,
     ) -> anyhow::Result<Request<Bytes>> {
         let endpoint = Url::parse(&to.endpoint)?;
         anyhow::ensure!(
@@ -132,7 +132,7 @@ impl PushServices {
             .context("the secret of a subscription has 16 bytes")?;
         let builder = WebPushBuilder::new(to.endpoint.parse()?, key, Auth::from(auth))
             .with_valid_duration(MESSAGE_TTL);
-        let mut request = builder.build(letter.push())?.map(Bytes::from);
+        let mut request = builder.build(content.push())?.map(Bytes::from);
         request.headers_mut().insert(
             "authorization",
             self.authorization(&endpoint).await?.parse()?,
@@ -143,10 +143,10 @@ impl PushServices {
     pub(crate) async fn send(
         &self,
         to: &PushSubscription,
-        letter: &Letter,
+        content: &MessageContent,
     ) -> Result<(), SendError> {
         let request = self
-            .request(to, letter)
+            .request(to, content)
             .await
             .map_err(|error| SendError::Bounced(format!("{error:#}")))?;
         let answer = self

@@ -70,7 +70,7 @@ async fn only_the_owner_of_an_address_gets_the_newsletter_and_ends_it_with_one_c
     assert_eq!(known[0]["address"], ADA);
     assert_eq!(known[0]["language"], "en");
 
-    // The link for the merchant's letters works with the click of a mail program (RFC 8058).
+    // The link for the merchant's e-mails works with the click of a mail program (RFC 8058).
     let unsubscribe = known[0]["unsubscribe"].as_str().unwrap();
     assert_eq!(unsubscribe, link(&message.text, paths::STOP));
     let click = [("List-Unsubscribe", "One-Click")];
@@ -88,12 +88,12 @@ async fn nobody_confirms_or_floods_the_address_of_a_stranger() {
     enter(&shop, "2", email(ADA)).await;
     let message = running.first(ADA).await;
     let mut sql = running.sql().await;
-    let letters = "select count(*) from message where kind = 'newsletter'";
-    let letters: i64 = sqlx::query_scalar(letters)
+    let messages = "select count(*) from message where kind = 'newsletter'";
+    let messages: i64 = sqlx::query_scalar(messages)
         .fetch_one(&mut sql)
         .await
         .unwrap();
-    assert_eq!(letters, 1, "the second letter came too early");
+    assert_eq!(messages, 1, "the second message came too early");
 
     // The link that stops the newsletter does not confirm the address.
     let stop = link(&message.text, paths::STOP);
@@ -132,7 +132,7 @@ async fn an_owner_who_says_no_is_not_asked_again() {
     let stop = link(&message.text, paths::STOP);
     shop.request(Method::POST, stop).await;
     let mut sql = running.sql().await;
-    let mut letters = async |days: i32| {
+    let mut messages = async |days: i32| {
         sqlx::query("update newsletter set asked_at = now() - make_interval(days => $1)")
             .bind(days)
             .execute(&mut sql)
@@ -143,8 +143,8 @@ async fn an_owner_who_says_no_is_not_asked_again() {
         let count = sqlx::query_scalar::<_, i64>(count);
         count.fetch_one(&mut sql).await.unwrap()
     };
-    assert_eq!(letters(29).await, 1);
-    assert_eq!(letters(31).await, 2);
+    assert_eq!(messages(29).await, 1);
+    assert_eq!(messages(31).await, 2);
 }
 
 /// Passes a consent as `accounts` does, `age_s` seconds after it was given or withdrawn.
@@ -246,7 +246,7 @@ async fn the_box_in_the_checkout_asks_the_owner_of_the_address() {
         let data = json!({"order_id": order, "lines": [], "wants_news": wants_news});
         running.publish_data("order-placed", &order, 1, data).await;
     }
-    let letter = eventually("the link", async || {
+    let message = eventually("the link", async || {
         let mut all = running.received(ADA).await.into_iter();
         all.find(|one| one.text.contains(paths::CONFIRM_NEWSLETTER))
     })
@@ -256,7 +256,7 @@ async fn the_box_in_the_checkout_asks_the_owner_of_the_address() {
     let asked: Vec<String> = asked.fetch_all(&mut running.sql().await).await.unwrap();
     assert_eq!(asked, [ADA]);
     assert_eq!(sources(&running, &service).await, json!([]));
-    let confirm = link(&letter.text, paths::CONFIRM_NEWSLETTER);
+    let confirm = link(&message.text, paths::CONFIRM_NEWSLETTER);
     let shop = Client::new(service.http);
     shop.request(Method::POST, confirm).await.expect(200);
     assert_eq!(sources(&running, &service).await, json!(["checkout"]));
@@ -303,8 +303,8 @@ async fn no_file_withdraws_an_imported_consent_that_its_owner_has_confirmed() {
     let shop = Client::new(service.http);
     pass(&shop, ADA, Import, true, 0).await;
     enter(&shop, "1", email(ADA)).await.expect(202);
-    let letter = running.first(ADA).await;
-    let confirm = link(&letter.text, paths::CONFIRM_NEWSLETTER);
+    let message = running.first(ADA).await;
+    let confirm = link(&message.text, paths::CONFIRM_NEWSLETTER);
     shop.request(Method::POST, confirm).await.expect(200);
     pass(&shop, ADA, Import, false, 0).await;
     assert_eq!(sources(&running, &service).await, json!(["form"]));

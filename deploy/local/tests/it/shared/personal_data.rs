@@ -64,8 +64,8 @@ async fn guests_subscribe_at_the_checkout_and_staff_export_and_erase_them() {
     .concat();
     let placed = target_of(browser.form("/checkout", &form).await);
     let first = close(&staff, placed.rsplit('/').next().unwrap()).await;
-    let letter = mail_text(&running, &email, "/notifications/newsletter?").await;
-    let confirm = link_in(&letter, "/notifications/newsletter?");
+    let message = mail_text(&running, &email, "/notifications/newsletter?").await;
+    let confirm = link_in(&message, "/notifications/newsletter?");
     let visitor = Client::new(&api.edges[0]);
     visitor.request(Method::POST, confirm).await.expect(200);
     let list = format!("/customers/subscribers?q={email}");
