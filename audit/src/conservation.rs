@@ -23,13 +23,13 @@ pub struct SkuTotals {
     pub missing: u64,
     /// The most units that the shop could ever sell in advance. The merchant may have lowered the
     /// number after the sales.
-    pub in_advance: u64,
+    pub backorder_limit: u64,
 }
 
 impl SkuTotals {
     /// Returns whether the shop has promised units that it neither has nor may sell in advance.
     pub fn is_oversold(&self) -> bool {
-        self.reserved + self.missing > self.on_hand + self.in_advance
+        self.reserved + self.missing > self.on_hand + self.backorder_limit
     }
 }
 
@@ -123,7 +123,7 @@ pub fn conservation(totals: &StoreTotals) -> Vec<Difference> {
             on_hand,
             reserved,
             missing,
-            in_advance,
+            backorder_limit,
         } = *sku_totals;
         let balance = i128::from(received) + i128::from(adjusted) - i128::from(sold);
         if balance != i128::from(on_hand) - i128::from(missing) {
@@ -142,7 +142,7 @@ pub fn conservation(totals: &StoreTotals) -> Vec<Difference> {
                 reserved,
                 on_hand,
                 missing,
-                in_advance,
+                in_advance: backorder_limit,
             });
         }
         // The numbers above are from one snapshot of the SKU. The totals below are from several.
@@ -195,7 +195,7 @@ mod tests {
             on_hand: 5,
             reserved: 2,
             missing: 0,
-            in_advance: 0,
+            backorder_limit: 0,
         };
         StoreTotals {
             stock: BTreeMap::from([("cup".to_owned(), sku_totals)]),
@@ -230,7 +230,7 @@ mod tests {
                 |totals| {
                     let cup = totals.stock.get_mut("cup").unwrap();
                     (cup.received, cup.on_hand, cup.missing) = (0, 0, 8);
-                    (cup.adjusted, cup.in_advance) = (-4, 9);
+                    (cup.adjusted, cup.backorder_limit) = (-4, 9);
                 },
             ),
             ("sold_not_ordered", "PostgreSQL has 4", |totals| {

@@ -161,8 +161,8 @@ pub async fn read_stores(
     totals.differences.extend(restocks);
     for (sku, (version, mut sku_totals)) in stock(&client, &context).await? {
         if sku_totals.is_oversold() {
-            let highest = highest_in_advance(&mut sql, &sku).await?;
-            sku_totals.in_advance = sku_totals.in_advance.max(highest);
+            let highest = highest_backorder_limit(&mut sql, &sku).await?;
+            sku_totals.backorder_limit = sku_totals.backorder_limit.max(highest);
         }
         if before.get(&sku).is_none_or(|(seen, _)| *seen != version) {
             totals.moved.insert(sku.clone());
@@ -185,7 +185,7 @@ async fn ensure_migrated(sql: &mut PgConnection) -> anyhow::Result<()> {
 
 /// The most units of a SKU that the shop could ever sell in advance. PostgreSQL has a copy of the
 /// inventory's movements.
-async fn highest_in_advance(sql: &mut PgConnection, sku: &str) -> anyhow::Result<u64> {
+async fn highest_backorder_limit(sql: &mut PgConnection, sku: &str) -> anyhow::Result<u64> {
     let highest = "select max((movement ->> 'in_advance')::bigint) from stock_movement
                    where sku = $1 and movement ? 'in_advance'";
     let highest: Option<i64> = sqlx::query_scalar(highest).bind(sku).fetch_one(sql).await?;
@@ -220,7 +220,7 @@ async fn stock(
                 on_hand: stock.on_hand(),
                 reserved: stock.reserved(),
                 missing: stock.missing(),
-                in_advance: stock.in_advance.map_or(0, |in_advance| in_advance.units),
+                backorder_limit: stock.in_advance.map_or(0, |limit| limit.units),
             };
             all.insert(stock.sku.to_string(), (stock.version, sku_totals));
         }

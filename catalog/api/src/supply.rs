@@ -45,7 +45,7 @@ impl Supply {
 
     /// Returns whether the shop can sell more units than it has. The keys in a list are units that
     /// it has.
-    pub fn is_sold_in_advance(self) -> bool {
+    pub fn allows_backorders(self) -> bool {
         matches!(self, Self::OnOrder | Self::Download | Self::GiftCard)
     }
 }

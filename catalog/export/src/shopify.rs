@@ -262,7 +262,7 @@ fn supply(variant: &VariantRecord) -> [String; 4] {
     let supply = variant.supply;
     let kind = serde_json::to_value(supply).unwrap_or_default();
     let kind = kind.as_str().unwrap_or_default();
-    let policy = if supply.is_sold_in_advance() {
+    let policy = if supply.allows_backorders() {
         "continue"
     } else {
         "deny"

@@ -38,7 +38,7 @@ const VIRTUAL: &str = "virtual";
 
 /// The units that the shop may sell before it has them.
 fn units(variant: &VariantRecord) -> i64 {
-    match variant.supply.is_sold_in_advance() {
+    match variant.supply.allows_backorders() {
         true => variant
             .backorder_limit
             .map_or(MAX_IN_ADVANCE.cast_signed(), i64::from),

@@ -155,7 +155,7 @@ impl VariantRecord {
 
     /// Returns whether the shop counts its units.
     pub fn is_tracked(&self) -> bool {
-        !self.supply.is_sold_in_advance() || self.backorder_limit.is_some()
+        !self.supply.allows_backorders() || self.backorder_limit.is_some()
     }
 
     pub fn allows_backorders(&self) -> bool {
@@ -188,7 +188,7 @@ impl VariantRecord {
     /// changes the kind leaves them behind.
     pub fn fit_to_supply(&mut self) {
         self.backorder_limit
-            .take_if(|_| !self.supply.is_sold_in_advance());
+            .take_if(|_| !self.supply.allows_backorders());
         self.backorder_limit.take_if(|limit| {
             self.supply.is_digital() && *limit == catalog_api::UNLIMITED_BACKORDERS
         });

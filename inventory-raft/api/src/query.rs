@@ -88,7 +88,7 @@ impl Stock {
     /// Units that the shop can sell now, from stock or in advance.
     pub fn available(&self) -> u64 {
         let in_stock: u64 = self.locations.iter().map(|at| at.available).sum();
-        in_stock + self.in_advance.map_or(0, |in_advance| in_advance.available)
+        in_stock + self.in_advance.map_or(0, |limit| limit.available)
     }
 
     /// Units that were sold in advance, and did not arrive yet.

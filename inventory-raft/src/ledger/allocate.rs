@@ -128,18 +128,18 @@ impl Inventory {
         };
         // Units that the shop does not have yet need a location that has the SKU.
         let homes = free.iter().filter(|(at, _)| stock.at.get(at).is_some());
-        let in_advance = match homes.clone().next() {
-            Some(_) => stock.at.left_in_advance(taken),
+        let backorderable = match homes.clone().next() {
+            Some(_) => stock.at.backorderable(taken),
             None => 0,
         };
-        let could_give = could_give + in_advance;
+        let could_give = could_give + backorderable;
         if could_give < wanted {
             return Err((OutcomeCode::InsufficientStock, Some((wanted, could_give))));
         }
         let home = match line.may_split {
             true => homes.map(|(at, _)| *at).next(),
             false => homes
-                .filter(|(_, free)| free + in_advance >= wanted)
+                .filter(|(_, free)| free + backorderable >= wanted)
                 .map(|(at, _)| *at)
                 .next(),
         };

@@ -163,7 +163,7 @@ impl Inventory {
             } => {
                 let print = fingerprint("in advance", &(sku, location, units));
                 self.apply_idempotent(id.uuid(), print, |state| {
-                    state.set_in_advance(sku, location, *units)
+                    state.set_backorder_limit(sku, location, *units)
                 })
             }
         }
@@ -284,7 +284,12 @@ impl Inventory {
     }
 
     /// Sets how many units may be sold before they are here.
-    fn set_in_advance(&mut self, sku: &Sku, location: &LocationId, units: u64) -> StoredOutcome {
+    fn set_backorder_limit(
+        &mut self,
+        sku: &Sku,
+        location: &LocationId,
+        units: u64,
+    ) -> StoredOutcome {
         if units > MAX_IN_ADVANCE {
             return StoredOutcome::refused(OutcomeCode::Overflow);
         }
@@ -299,7 +304,7 @@ impl Inventory {
             units,
         };
         self.make(sku, what, |stock| {
-            stock.at.in_advance = units;
+            stock.at.backorder_limit = units;
             stock.at.at_mut(&at);
         })
     }
@@ -677,10 +682,10 @@ impl Inventory {
 
 fn take(stock: &mut SkuStock, line: &ReservedLine, hold: bool) {
     for part in &line.allocations {
-        let in_advance = stock.at.in_advance;
+        let backorder_limit = stock.at.backorder_limit;
         let level = stock.at.at_mut(&part.location);
         assert!(
-            part.quantity <= level.available() + in_advance,
+            part.quantity <= level.available() + backorder_limit,
             "allocation beyond what is available"
         );
         if hold {

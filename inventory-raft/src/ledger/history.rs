@@ -31,7 +31,7 @@ pub struct Movement {
     /// Units that a count found missing, but that are reserved.
     pub short: u64,
     /// The units that the shop may sell in advance since this change.
-    pub in_advance: Option<u64>,
+    pub backorder_limit: Option<u64>,
 }
 
 /// The versions of a SKU whose movements the ledger still has. If it has none, `oldest` is `newest`
@@ -95,7 +95,7 @@ fn of_reservation(
         id: id.uuid(),
         changes,
         short: 0,
-        in_advance: None,
+        backorder_limit: None,
     })
 }
 
@@ -147,7 +147,7 @@ impl Inventory {
                     return None;
                 };
                 let (kind, changes) = of_made(made);
-                let in_advance = match made.what {
+                let backorder_limit = match made.what {
                     Effect::InAdvance { units, .. } => Some(units),
                     _ => None,
                 };
@@ -162,7 +162,7 @@ impl Inventory {
                     id: *id,
                     changes,
                     short,
-                    in_advance,
+                    backorder_limit,
                 })
             }
         }

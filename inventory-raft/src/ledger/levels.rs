@@ -79,7 +79,7 @@ pub(crate) fn share(known: &mut BTreeSet<LocationId>, location: &LocationId) -> 
 pub struct Levels {
     at: Few<(LocationId, Level)>,
     /// Units that the shop may sell before it has them.
-    pub in_advance: u64,
+    pub backorder_limit: u64,
     /// Reserved or sold units that a count did not find. Only a location without free units has any.
     pub(crate) shortfall: BTreeMap<LocationId, u64>,
 }
@@ -138,8 +138,8 @@ impl Levels {
     }
 
     /// Units that can still be sold in advance, if a command has already taken some.
-    pub(crate) fn left_in_advance(&self, taken: &[Allocation]) -> u64 {
-        match self.in_advance {
+    pub(crate) fn backorderable(&self, taken: &[Allocation]) -> u64 {
+        match self.backorder_limit {
             0 => 0,
             units => units.saturating_sub(self.promised(taken)),
         }
@@ -148,7 +148,7 @@ impl Levels {
     /// Free units that stay for earlier promises: a count did not find their units, or the shop may now
     /// sell fewer units in advance than it has promised.
     pub(crate) fn kept_back(&self, taken: &[Allocation]) -> u64 {
-        self.promised(taken).saturating_sub(self.in_advance) + self.total_shortfall()
+        self.promised(taken).saturating_sub(self.backorder_limit) + self.total_shortfall()
     }
 
     pub fn total_shortfall(&self) -> u64 {
@@ -178,14 +178,14 @@ impl Levels {
 
 /// The name of the entry with the units in advance, which is the last one of its SKU. No location
 /// has this name, and a SKU without such units has no such entry.
-const IN_ADVANCE: &str = "";
+const BACKORDER_LIMIT: &str = "";
 
 /// Begins the name of the entry with a location's shortfall.
 const SHORTFALL: char = '!';
 
 impl Serialize for Levels {
     fn serialize<S: Serializer>(&self, to: S) -> Result<S::Ok, S::Error> {
-        if self.in_advance == 0 && self.shortfall.is_empty() {
+        if self.backorder_limit == 0 && self.shortfall.is_empty() {
             return self.at.serialize(to);
         }
         let entry = |name: String, units: u64| {
@@ -204,16 +204,20 @@ impl Serialize for Levels {
             .map(|(at, level)| (at.as_str().to_owned(), *level));
         let shortfall = self.shortfall.iter();
         let shortfall = shortfall.map(|(at, units)| entry(format!("{SHORTFALL}{at}"), *units));
-        let in_advance =
-            (self.in_advance > 0).then(|| entry(IN_ADVANCE.to_owned(), self.in_advance));
-        to.collect_seq(at.chain(shortfall).chain(in_advance).collect::<Vec<_>>())
+        let backorder_limit = (self.backorder_limit > 0)
+            .then(|| entry(BACKORDER_LIMIT.to_owned(), self.backorder_limit));
+        to.collect_seq(
+            at.chain(shortfall)
+                .chain(backorder_limit)
+                .collect::<Vec<_>>(),
+        )
     }
 }
 
 enum Name {
     Location(LocationId),
     Shortfall(LocationId),
-    InAdvance,
+    BackorderLimit,
 }
 
 impl<'de> Deserialize<'de> for Name {
@@ -230,7 +234,7 @@ impl<'de> Deserialize<'de> for Name {
             fn visit_str<E: de::Error>(self, text: &str) -> Result<Name, E> {
                 match text.strip_prefix(SHORTFALL) {
                     Some(at) => at.parse().map(Name::Shortfall).map_err(E::custom),
-                    None if text == IN_ADVANCE => Ok(Name::InAdvance),
+                    None if text == BACKORDER_LIMIT => Ok(Name::BackorderLimit),
                     None => text.parse().map(Name::Location).map_err(E::custom),
                 }
             }
@@ -257,7 +261,7 @@ impl<'de> Deserialize<'de> for Levels {
                     match name {
                         Name::Location(at) => levels.at.push((at, level)),
                         Name::Shortfall(at) => levels.set_shortfall(&at, level.present()),
-                        Name::InAdvance => levels.in_advance = level.present(),
+                        Name::BackorderLimit => levels.backorder_limit = level.present(),
                     }
                 }
                 Ok(levels)
@@ -297,7 +301,7 @@ impl SkuStock {
     /// Units that can be sold now, from stock or in advance.
     pub fn available(&self) -> u64 {
         let free = self.sum(|level| level.available());
-        free.saturating_sub(self.at.kept_back(&[])) + self.at.left_in_advance(&[])
+        free.saturating_sub(self.at.kept_back(&[])) + self.at.backorderable(&[])
     }
 }
 
@@ -315,7 +319,7 @@ mod tests {
             reserved: 2,
         };
         assert_eq!(codec::encode(&levels), [1, 1, 1, 120, 7, 2]);
-        levels.in_advance = 100;
+        levels.backorder_limit = 100;
         assert_eq!(codec::encode(&levels), [1, 2, 1, 120, 7, 2, 0, 100, 0]);
         levels.at_mut(&"x".parse().unwrap()).on_hand = -3;
         let read: Levels = codec::decode(&codec::encode(&levels)).unwrap();

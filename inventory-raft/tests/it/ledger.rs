@@ -147,7 +147,7 @@ type Units = Vec<(Sku, LocationId, i128)>;
 /// reservation. Units that were sold in advance make `on_hand` negative.
 #[derive(Default)]
 struct Model {
-    in_advance: HashMap<Sku, i128>,
+    backorder_limits: HashMap<Sku, i128>,
     /// The highest number of units in advance so far.
     highest: HashMap<Sku, u64>,
     on_hand: HashMap<(Sku, LocationId), i128>,
@@ -170,10 +170,10 @@ impl Model {
     }
 
     /// Units that the shop can still sell in advance.
-    fn left_in_advance(&self, sku: &Sku) -> i128 {
+    fn backorderable(&self, sku: &Sku) -> i128 {
         let free = self.places(sku).into_iter().map(|at| self.free(sku, &at));
         let promised: i128 = free.map(|free| (-free).max(0)).sum();
-        let units = self.in_advance.get(sku).copied().unwrap_or_default();
+        let units = self.backorder_limits.get(sku).copied().unwrap_or_default();
         (units - promised).max(0)
     }
 
@@ -183,7 +183,7 @@ impl Model {
         let free: Vec<i128> = places.map(|at| self.free(sku, &at)).collect();
         let here: i128 = free.iter().map(|free| (*free).max(0)).sum();
         let promised: i128 = free.iter().map(|free| (-*free).max(0)).sum();
-        let units = self.in_advance.get(sku).copied().unwrap_or_default();
+        let units = self.backorder_limits.get(sku).copied().unwrap_or_default();
         (here - (promised - units).max(0)).max(0)
     }
 
@@ -309,7 +309,8 @@ impl Model {
                 ..
             } => {
                 assert!(ok);
-                self.in_advance.insert(sku.clone(), i128::from(*units));
+                self.backorder_limits
+                    .insert(sku.clone(), i128::from(*units));
                 let highest = self.highest.entry(sku.clone()).or_default();
                 *highest = (*highest).max(*units);
                 if self.places(sku).is_empty() {
@@ -367,7 +368,7 @@ impl Model {
             assert_eq!(given, wanted, "{} of {}", given, answered.sku);
             let sku = &answered.sku;
             assert!(
-                given <= self.left_in_stock(sku) + self.left_in_advance(sku),
+                given <= self.left_in_stock(sku) + self.backorderable(sku),
                 "{sku} was promised to others"
             );
             let beyond = answered.allocations.iter().map(|part| {
@@ -375,7 +376,7 @@ impl Model {
                 (i128::from(part.quantity) - free).max(0)
             });
             assert!(
-                beyond.sum::<i128>() <= self.left_in_advance(&answered.sku),
+                beyond.sum::<i128>() <= self.backorderable(&answered.sku),
                 "oversold {}",
                 answered.sku
             );
@@ -422,11 +423,11 @@ impl Model {
             };
             let in_stock = in_stock.min(self.left_in_stock(&only.sku));
             let has_place = anywhere.iter().any(|at| places.contains(at));
-            let in_advance = match has_place {
-                true => self.left_in_advance(&only.sku),
+            let backorderable = match has_place {
+                true => self.backorderable(&only.sku),
                 false => 0,
             };
-            let most = in_stock + in_advance;
+            let most = in_stock + backorderable;
             assert!(
                 most < i128::from(only.quantity.get()),
                 "refused {only:?} with {most} free"
@@ -593,7 +594,7 @@ proptest! {
     }
 }
 
-fn in_advance(state: &mut Inventory, n: u8, of: u8, units: u64) {
+fn set_backorder_limit(state: &mut Inventory, n: u8, of: u8, units: u64) {
     let command = Command::InAdvance {
         id: CommandId::new(id(n)),
         sku: sku(of),
@@ -604,9 +605,9 @@ fn in_advance(state: &mut Inventory, n: u8, of: u8, units: u64) {
 }
 
 #[test]
-fn received_units_first_serve_the_orders_that_were_sold_in_advance() {
+fn received_units_first_serve_backorders() {
     let mut state = Inventory::default();
-    in_advance(&mut state, 1, 0, 5);
+    set_backorder_limit(&mut state, 1, 0, 5);
     let buy = |state: &mut Inventory, n, units| {
         let purchase = Command::Purchase {
             id: reservation(n),
@@ -629,7 +630,7 @@ fn received_units_first_serve_the_orders_that_were_sold_in_advance() {
     assert_eq!(stock.missing(), 1);
     assert_eq!(stock.available(), 4);
     // Now the merchant sells from stock only, and one order still waits.
-    in_advance(&mut state, 3, 0, 0);
+    set_backorder_limit(&mut state, 3, 0, 0);
     assert_eq!(state.stock(&sku(0)).unwrap().available(), 0);
     receive(&mut state, 4, 0, 1, 3);
     assert_eq!(state.stock(&sku(0)).unwrap().available(), 2);
@@ -642,7 +643,7 @@ fn received_units_first_serve_the_orders_that_were_sold_in_advance() {
 #[test]
 fn received_units_stay_for_a_checkout_that_began_before_a_lower_limit() {
     let mut state = Inventory::default();
-    in_advance(&mut state, 1, 0, 3);
+    set_backorder_limit(&mut state, 1, 0, 3);
     let reserve = Command::Reserve {
         id: reservation(50),
         lines: vec![line(0, 3, &[], true)],
@@ -650,7 +651,7 @@ fn received_units_stay_for_a_checkout_that_began_before_a_lower_limit() {
         memo: None,
     };
     assert_eq!(state.apply(LogTime(1), &reserve).code, OutcomeCode::Ok);
-    in_advance(&mut state, 2, 0, 0);
+    set_backorder_limit(&mut state, 2, 0, 0);
     // The units arrive at another location than the one that owes them.
     receive(&mut state, 3, 0, 1, 4);
     assert_eq!(state.stock(&sku(0)).unwrap().available(), 1);

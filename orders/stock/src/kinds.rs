@@ -132,7 +132,7 @@ impl ShelfReader {
         let corrections = corrections.unwrap_or_default();
         // The holds of a download or gift card have no units, and may be its own.
         let is_held = |at: &StockAt| {
-            let has_units = at.on_hand > 0 || !kind.is_sold_in_advance();
+            let has_units = at.on_hand > 0 || !kind.allows_backorders();
             !holds(at, kind) && at.reserved > 0 && has_units
         };
         let is_done = corrections.is_empty()

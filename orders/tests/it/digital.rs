@@ -188,7 +188,7 @@ async fn the_shop_sells_as_many_as_it_may_make_and_received_units_go_to_the_firs
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn units_sold_in_advance_ship_after_they_arrive_unless_nobody_tracks_them() {
+async fn backorders_ship_after_their_units_arrive_unless_nobody_tracks_them() {
     let running = Running::start().await;
     let orders = running.orders(None, &[]).await;
     running.sell("CHAIR", "on_order", 20_000, Some(3)).await;

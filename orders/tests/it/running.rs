@@ -203,16 +203,16 @@ impl Running {
         self.inventory = InventoryClient::new(vec![client.to_string()]);
     }
 
-    /// Publishes a product with one SKU. `in_advance` limits how many the shop sells before it has
+    /// Publishes a product with one SKU. `backorder_limit` is how many the shop sells before it has
     /// them.
     pub(crate) async fn sell(
         &self,
         sku: &str,
         supply: &str,
         price: u32,
-        in_advance: Option<u32>,
+        backorder_limit: Option<u32>,
     ) -> Value {
-        let variant = json!({"price": {"amount": price, "currency": "USD"}, "supply": supply, "in_advance": in_advance});
+        let variant = json!({"price": {"amount": price, "currency": "USD"}, "supply": supply, "in_advance": backorder_limit});
         let product = json!({"state": "published", "title": sku, "handle": sku.to_lowercase(), "variants": {sku: variant}});
         let created = self.merchant.post("products", product).await.expect(201);
         if supply == "gift_card" {

@@ -37,8 +37,8 @@ impl Shop {
             "the catalog and the inventory to know the kind",
             async || {
                 let stock = self.staff.get(&format!("stock/{sku}")).await.json();
-                let is_in_advance = ["on_order", "download"].contains(&supply);
-                stock["supply"] == supply && stock["in_advance"].is_object() == is_in_advance
+                let allows_backorders = ["on_order", "download"].contains(&supply);
+                stock["supply"] == supply && stock["in_advance"].is_object() == allows_backorders
             },
         )
         .await;

@@ -43,10 +43,10 @@ pub(crate) async fn publish(
     sku: &str,
     supply: &str,
     price: u32,
-    in_advance: Option<u32>,
+    backorder_limit: Option<u32>,
 ) {
     let price = json!({"amount": price, "currency": "USD"});
-    let variant = json!({"price": price, "supply": supply, "in_advance": in_advance});
+    let variant = json!({"price": price, "supply": supply, "in_advance": backorder_limit});
     let product = json!({"state": "published", "title": format!("The {sku}"), "handle": sku.to_lowercase(),
         "variants": {sku: variant}});
     running

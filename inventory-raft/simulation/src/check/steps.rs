@@ -76,7 +76,7 @@ pub(crate) struct Steps {
     /// The highest vote that each node has reported to another.
     promised: BTreeMap<u64, StoredVote>,
     /// The most units of each SKU that the shop could ever sell in advance.
-    highest_in_advance: BTreeMap<Sku, u64>,
+    highest_backorder_limit: BTreeMap<Sku, u64>,
     /// The outcomes of each command, with their log indexes.
     decided: BTreeMap<CommandKey, Vec<(u64, Outcome)>>,
 }
@@ -177,11 +177,11 @@ impl Steps {
         };
         for command in entry.commands {
             if let Command::InAdvance { sku, units, .. } = command {
-                let highest = self.highest_in_advance.entry(sku.clone()).or_default();
+                let highest = self.highest_backorder_limit.entry(sku.clone()).or_default();
                 *highest = (*highest).max(*units);
             }
         }
-        stock_sums::check(&self.model, &self.highest_in_advance)?;
+        stock_sums::check(&self.model, &self.highest_backorder_limit)?;
         for (command, outcome) in entry.commands.iter().zip(&outcomes) {
             let Some(key) = key(command) else { continue };
             let decided = self.decided.entry(key).or_default();
@@ -239,7 +239,7 @@ impl Steps {
                 continue;
             }
             node.read(|index, inventory| {
-                stock_sums::check(inventory, &self.highest_in_advance)?;
+                stock_sums::check(inventory, &self.highest_backorder_limit)?;
                 self.compare(*id, index, inventory)
             })?;
         }

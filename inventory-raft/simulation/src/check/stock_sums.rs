@@ -9,11 +9,11 @@ use storefront_types::{LocationId, Sku};
 /// More than any run has.
 const ALL: usize = 1_000_000;
 
-/// `highest_in_advance` has the most units that the shop could ever sell in advance, because it may
+/// `highest_backorder_limit` has the most units that the shop could ever sell in advance, because it may
 /// have lowered the number after the sales.
 pub(super) fn check(
     inventory: &Inventory,
-    highest_in_advance: &BTreeMap<Sku, u64>,
+    highest_backorder_limit: &BTreeMap<Sku, u64>,
 ) -> Result<(), String> {
     let mut promised: BTreeMap<(&Sku, &LocationId), u64> = BTreeMap::new();
     for (_, reservation) in inventory
@@ -42,7 +42,10 @@ pub(super) fn check(
                 "{sku} has free units, but an order that was sold in advance lacks {missing}"
             ));
         }
-        let highest = highest_in_advance.get(sku).copied().unwrap_or_default();
+        let highest = highest_backorder_limit
+            .get(sku)
+            .copied()
+            .unwrap_or_default();
         if stock.reserved() + missing > stock.on_hand() + highest {
             return Err(format!(
                 "{sku} is oversold: {} reserved, {missing} missing, {} on hand, {highest} in advance",

@@ -41,10 +41,10 @@ pub(super) fn stock(sku: &Sku, of: &SkuStock, log_index: u64, as_of: OffsetDateT
         level.available -= here;
         level
     });
-    let units = of.at.in_advance;
+    let units = of.at.backorder_limit;
     let in_advance = SoldInAdvance {
         units,
-        available: of.at.left_in_advance(&[]),
+        available: of.at.backorderable(&[]),
     };
     Stock {
         sku: sku.clone(),

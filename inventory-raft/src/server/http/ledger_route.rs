@@ -241,6 +241,6 @@ pub(super) fn movement(of: &Movement) -> inventory_api::Movement {
         id: of.id,
         changes: of.changes.clone(),
         short: of.short,
-        in_advance: of.in_advance,
+        in_advance: of.backorder_limit,
     }
 }

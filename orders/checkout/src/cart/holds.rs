@@ -270,8 +270,8 @@ impl Holds {
                 let limit = match stock {
                     Ok(Some(stock)) => {
                         // The node may not know the latest open units yet.
-                        let in_advance = stock.in_advance.map_or(0, |of| of.units);
-                        let most = stock.on_hand() + in_advance;
+                        let backorder_limit = stock.in_advance.map_or(0, |of| of.units);
+                        let most = stock.on_hand() + backorder_limit;
                         let reachable = (stock.available() + open).min(most);
                         reachable * u64::from(*percent) / 100
                     }

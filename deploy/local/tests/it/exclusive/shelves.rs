@@ -384,9 +384,9 @@ impl<'a> Model<'a> {
             })
             .await;
         }
-        let is_in_advance = ["on_order", "download"].contains(&supply);
+        let allows_backorders = ["on_order", "download"].contains(&supply);
         until(&format!("the limit of {supply}"), async || {
-            self.stock().await["in_advance"].is_object() == is_in_advance
+            self.stock().await["in_advance"].is_object() == allows_backorders
         })
         .await;
     }

@@ -55,7 +55,7 @@ fn guest(discounts: &[Discount]) -> Customer {
 
 /// The uses that are gone. The inventory sells them in advance, because they never arrive.
 fn used(stock: &Stock, own: &OwnUnits) -> u64 {
-    let allowed = stock.in_advance.map_or(0, |in_advance| in_advance.units);
+    let allowed = stock.in_advance.map_or(0, |limit| limit.units);
     allowed.saturating_sub(own.available(stock))
 }
 
