@@ -17,7 +17,7 @@ use crate::{
     i18n,
 };
 
-/// The picture of a product. Every shopper can see it, so it needs no session.
+/// The image of a product. Every shopper can see it, so it needs no session.
 pub(crate) async fn image(
     State(services): State<Arc<Services>>,
     Context(context): Context,

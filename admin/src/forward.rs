@@ -368,7 +368,7 @@ pub(crate) async fn forward(
         .into_response())
 }
 
-/// Reads a picture or a table. The services accept no larger ones.
+/// Reads an image or a table. The services accept no larger ones.
 pub(crate) async fn read_file(mut part: Field<'_>) -> Result<Bytes, MultipartError> {
     let mut file = BytesMut::new();
     // A browser shows the answer only if it could send everything.

@@ -35,7 +35,7 @@ pub struct View<'a> {
     pub session: &'a Session,
     pub estimate: &'a Estimate,
     pub fate: &'a CartFate,
-    /// Titles in the buyer's language, and pictures. Empty while the catalog does not answer.
+    /// Titles in the buyer's language, and images. Empty while the catalog does not answer.
     pub goods: &'a [Good],
     pub currency: Currency,
     pub platform: &'a Platform,
@@ -130,7 +130,7 @@ impl View<'_> {
             let id = self.session.item_of(&row.sku);
             let mut item = json!({"id": id, "title": row.title, "price": row.unit_price});
             if let Some(image) = self.good(&row.sku).and_then(|good| good.image.as_ref()) {
-                item["image_url"] = json!(self.voice.picture(&image.src));
+                item["image_url"] = json!(self.voice.image_url(&image.src));
             }
             json!({"id": row.sku, "item": item, "quantity": row.quantity, "totals": row.totals()})
         };

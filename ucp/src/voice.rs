@@ -57,8 +57,8 @@ pub trait Voice {
     /// The whole address of a path such as `/cart`, in the buyer's language.
     fn page(&self, path: &str) -> String;
 
-    /// The whole address of a picture, which may be elsewhere.
-    fn picture(&self, source: &str) -> String;
+    /// The whole address of an image, which may be elsewhere.
+    fn image_url(&self, source: &str) -> String;
 
     /// The title of a page that the merchant wrote, such as `terms`.
     fn own_page(&self, name: &str) -> Option<String>;

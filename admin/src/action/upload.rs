@@ -18,8 +18,8 @@ use crate::{
     resource::Resource,
 };
 
-/// Where staff upload pictures for the home page.
-const SHOP_PICTURES: &str = "shop/pictures";
+/// Where staff upload images for the home page.
+const SHOP_IMAGES: &str = "shop/pictures";
 
 /// Precedes `logo`, `icon` and `banner`.
 const BRAND_IMAGES: &str = "shop/images/";
@@ -109,7 +109,7 @@ impl Sender<'_> {
         Ok(format!("/{}?done=saved", path.trim_end_matches("/file")))
     }
 
-    /// Adds the pictures of a form to a product, or stores one of the shop itself.
+    /// Adds the images of a form to a product, or stores one of the shop itself.
     pub(super) async fn upload(
         &self,
         path: &str,
@@ -164,8 +164,8 @@ impl Sender<'_> {
                 )
                 .await?;
             let answer = Refused::unless_success(answer)?;
-            // Any block can show the picture, so the page only says where it is.
-            if path == SHOP_PICTURES {
+            // Any block can show the image, so the page only says where it is.
+            if path == SHOP_IMAGES {
                 let UploadedPicture { src } =
                     Resource::new(&Method::POST, path, &answer).parse()?;
                 let src = utf8_percent_encode(&src, NON_ALPHANUMERIC);

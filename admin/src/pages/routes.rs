@@ -93,7 +93,7 @@ const CARD_TOTALS: (&str, &str) = ("card_totals", "gift-card-totals");
 /// Has the locations of the whole stock. It is the page after the last SKU, because the figures of a
 /// shelf would wait for two quorums of the inventory.
 const KNOWN: (&str, &str) = ("known", "stock?limit=1&cursor=%F4%8F%BF%BF");
-/// Variants with the names and pictures of their products.
+/// Variants with the names and images of their products.
 pub(crate) const VARIANTS: &str = "products/variants?{query}";
 const TAGS: (&str, &str) = ("tags", "products/tags");
 /// Products that a discount can choose from a list.

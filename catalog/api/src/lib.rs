@@ -42,7 +42,7 @@ pub use product::{
     MAX_LOOKS, Matched, NextStep, OptionFacet, PriceFacet, PriceQuote, PriceQuotes, PriceUnit,
     PricesRequest, PricingAttributes, Product, ProductNames, ProductOption, ProductPage, Rating,
     RatingFacet, STANDARD_TAX, TAX_EXEMPT, UnitPrice, ValueFacet, Variant, VariantOption,
-    VariantStock, pictured_option,
+    VariantStock, image_option,
 };
 pub use product_details::{PageDetails, ProductDetails};
 pub use redirect::{MAX_REDIRECT_HOPS, Redirect};
@@ -82,7 +82,7 @@ pub mod paths {
     pub const OWN_REVIEW_TEXT: &str = "/internal/v1/products/{id_or_handle}/review-text";
     pub const REVIEW_HELPFUL: &str = "/v1/reviews/{id}/helpful";
     pub const REVIEW_REPORT: &str = "/v1/reviews/{id}/report";
-    pub const REVIEW_PICTURES: &str = "/v1/review-pictures";
+    pub const REVIEW_IMAGES: &str = "/v1/review-pictures";
     pub const BUY_AGAIN: &str = "/v1/me/buy-again";
     /// Name, look and own pages of the shop.
     pub const SHOP: &str = "/v1/shop";
@@ -126,7 +126,7 @@ pub mod paths {
     pub mod admin {
         pub const PRODUCTS: &str = "/admin/v1/products";
         pub const PRODUCT: &str = "/admin/v1/products/{id}";
-        pub const PICTURES: &str = "/admin/v1/products/{id}/pictures";
+        pub const IMAGES: &str = "/admin/v1/products/{id}/pictures";
         pub const NAMES: &str = "/admin/v1/products/names";
         pub const TAGS: &str = "/admin/v1/products/tags";
         pub const VARIANTS: &str = "/admin/v1/products/variants";
@@ -134,7 +134,7 @@ pub mod paths {
         pub const IMPORT: &str = "/admin/v1/products/import";
         pub const IMPORT_COLUMNS: &str = "/admin/v1/products/import/columns";
         pub const APPLY_IMPORT: &str = "/admin/v1/products/import/apply";
-        pub const PICTURE_COPIES: &str = "/admin/v1/products/import/pictures";
+        pub const IMAGE_COPIES: &str = "/admin/v1/products/import/pictures";
         pub const IMPORTED_STOCK: &str = "/admin/v1/products/import/stock";
         pub const IMPORTED_LOCATIONS: &str = "/admin/v1/products/import/stock/locations";
         pub const BATCH: &str = "/admin/v1/products/batch";
@@ -143,7 +143,7 @@ pub mod paths {
         pub const COLLECTIONS: &str = "/admin/v1/collections";
         pub const COLLECTION: &str = "/admin/v1/collections/{id}";
         pub const COLLECTION_PRODUCTS: &str = "/admin/v1/collections/{id}/products";
-        pub const COLLECTION_PICTURES: &str = "/admin/v1/collections/{id}/pictures";
+        pub const COLLECTION_IMAGES: &str = "/admin/v1/collections/{id}/pictures";
         pub const REDIRECTS: &str = "/admin/v1/redirects";
         pub const REDIRECT: &str = "/admin/v1/redirects/{id}";
         pub const IMPORT_REDIRECTS: &str = "/admin/v1/redirects/import";
@@ -159,7 +159,7 @@ pub mod paths {
         pub const BRAND_IMAGE: &str = "/admin/v1/shop/images/{kind}";
         pub const THEME: &str = "/admin/v1/shop/theme";
         pub const FRONT_END_KEY: &str = "/admin/v1/shop/front-end-key";
-        pub const SHOP_PICTURES: &str = "/admin/v1/shop/pictures";
+        pub const SHOP_IMAGES: &str = "/admin/v1/shop/pictures";
         pub const PRODUCT_COPIES: &str = "/admin/v1/products/{id}/copies";
         pub const SELLERS: &str = "/admin/v1/sellers";
         pub const SELLER: &str = "/admin/v1/sellers/{id}";

@@ -215,17 +215,17 @@ pub struct VariantOption {
 
 /// Returns the place of the option that decides which image a variant has, mostly the color. Each
 /// variant comes with its options and the URL of its image.
-pub fn pictured_option(variants: &[(&[VariantOption], Option<&str>)]) -> Option<usize> {
+pub fn image_option(variants: &[(&[VariantOption], Option<&str>)]) -> Option<usize> {
     let most = variants.iter().map(|(options, _)| options.len()).max()?;
     (0..most).find(|option| {
-        let mut pictures: BTreeMap<&str, &str> = BTreeMap::new();
-        let decides = variants.iter().all(|(options, picture)| {
+        let mut images: BTreeMap<&str, &str> = BTreeMap::new();
+        let decides = variants.iter().all(|(options, image)| {
             let value = options
                 .get(*option)
                 .map_or("", |option| option.value.as_str());
-            picture.is_some_and(|picture| *pictures.entry(value).or_insert(picture) == picture)
+            image.is_some_and(|image| *images.entry(value).or_insert(image) == image)
         });
-        let different: BTreeSet<&str> = pictures.into_values().collect();
+        let different: BTreeSet<&str> = images.into_values().collect();
         decides && different.len() > 1
     })
 }

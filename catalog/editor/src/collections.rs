@@ -209,7 +209,7 @@ pub(crate) async fn delete_collection(
 }
 
 /// Replaces the image of a collection. The body is a JPEG, PNG or WebP image.
-#[utoipa::path(post, path = paths::COLLECTION_PICTURES, params(("id" = String, Path)), request_body(content = Vec<u8>, content_type = "image/*"),
+#[utoipa::path(post, path = paths::COLLECTION_IMAGES, params(("id" = String, Path)), request_body(content = Vec<u8>, content_type = "image/*"),
     extensions(("x-permission" = json!("content"))), responses((status = 201, body = StoredCollection)))]
 pub(crate) async fn set_collection_image(
     State(pool): State<Pool>,

@@ -86,7 +86,7 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
     let mut routes = OpenApiRouter::default()
         .routes(routes!(list, create))
         .routes(routes!(show, change, delete))
-        .routes(routes!(add_picture))
+        .routes(routes!(add_image))
         .routes(routes!(names::find_names))
         .routes(routes!(names::list_tags))
         .routes(routes!(variants::list_variants))
@@ -115,7 +115,7 @@ pub fn staff_routes() -> OpenApiRouter<Editor> {
             redirects::delete_redirect
         ))
         .routes(routes!(shop::show, shop::change))
-        .routes(routes!(shop::add_shop_picture))
+        .routes(routes!(shop::add_shop_image))
         .routes(routes!(layout::show_menus, layout::replace_menus))
         .routes(routes!(layout::show_home_page, layout::replace_home_page))
         .routes(routes!(pages::create_page))
@@ -254,9 +254,9 @@ async fn delete(
 
 /// Adds a picture to a product. The body is a JPEG, PNG or WebP image. A product that has the
 /// picture already stays as it is, so a client can repeat the request.
-#[utoipa::path(post, path = paths::PICTURES, params(("id" = ProductId, Path)), request_body(content = Vec<u8>, content_type = "image/*"),
+#[utoipa::path(post, path = paths::IMAGES, params(("id" = ProductId, Path)), request_body(content = Vec<u8>, content_type = "image/*"),
     extensions(("x-permission" = json!("products")), ("x-seller" = json!(true))), responses((status = 201, body = AdminProduct)))]
-async fn add_picture(
+async fn add_image(
     State(state): State<Editor>,
     staff: Staff,
     Path(id): Path<String>,

@@ -122,9 +122,9 @@ pub(crate) async fn change(
 
 /// Stores a picture for the home page, and returns its address. The body is a JPEG, PNG or WebP
 /// image.
-#[utoipa::path(post, path = paths::SHOP_PICTURES, request_body(content = Vec<u8>, content_type = "image/*"),
+#[utoipa::path(post, path = paths::SHOP_IMAGES, request_body(content = Vec<u8>, content_type = "image/*"),
     extensions(("x-permission" = json!("content"))), responses((status = 201, body = UploadedPicture)))]
-pub(crate) async fn add_shop_picture(State(images): State<ImageStore>, body: Bytes) -> Answer {
+pub(crate) async fn add_shop_image(State(images): State<ImageStore>, body: Bytes) -> Answer {
     // It belongs to no product and no shopper.
     let src = images.add(body, Uuid::nil()).await?;
     Ok(private(StatusCode::CREATED, &UploadedPicture { src }))

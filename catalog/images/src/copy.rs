@@ -96,17 +96,17 @@ impl ImageCopier {
             .bind(BATCH_SIZE)
             .fetch_all(&self.pool)
             .await?;
-        let copy = async |picture: PendingCopy| {
-            let copied = match picture.src.clone() {
+        let copy = async |pending: PendingCopy| {
+            let copied = match pending.src.clone() {
                 Some(src) => Ok(src),
-                None => self.copy(&picture.source, product).await,
+                None => self.copy(&pending.source, product).await,
             };
-            (picture, copied)
+            (pending, copied)
         };
         let mut copies =
             stream::iter(waiting.into_iter().map(copy)).buffer_unordered(MAX_CONCURRENCY);
-        while let Some((picture, copied)) = copies.next().await {
-            self.note(product, &picture, copied).await?;
+        while let Some((pending, copied)) = copies.next().await {
+            self.note(product, &pending, copied).await?;
             if self.images.is_standby_behind().await? {
                 break;
             }
@@ -124,8 +124,8 @@ impl ImageCopier {
 
     /// Stores an image, and returns its path. The error is for the merchant.
     async fn copy(&self, source: &str, product: Uuid) -> Result<String, Message> {
-        let picture = self.fetch(source).await?;
-        let stored = self.images.add_from(picture, product, Origin::Import).await;
+        let image = self.fetch(source).await?;
+        let stored = self.images.add_from(image, product, Origin::Import).await;
         stored.map_err(|problem| {
             problem.0.message().unwrap_or_else(|| Message {
                 code: problem.0.kind().map(|kind| kind.path().to_owned()),
@@ -164,10 +164,10 @@ impl ImageCopier {
     async fn note(
         &self,
         product: Uuid,
-        picture: &PendingCopy,
+        pending: &PendingCopy,
         copied: Result<String, Message>,
     ) -> Result<(), sqlx::Error> {
-        let attempts = picture.attempts + 1;
+        let attempts = pending.attempts + 1;
         let (src, failure) = match copied {
             Ok(src) => (Some(src), None),
             Err(reason) => (None, Some(reason)),
@@ -179,7 +179,7 @@ impl ImageCopier {
              where product_id = $1 and source = $2";
         sqlx::query(update)
             .bind(product)
-            .bind(&picture.source)
+            .bind(&pending.source)
             .bind(src)
             .bind(failure.as_ref().map(|failure| &failure.text))
             .bind(attempts)
@@ -215,7 +215,7 @@ async fn show_copies(
         .filter_map(|variant| variant.image.as_mut());
     let images: Vec<&mut Image> = record.images.iter_mut().chain(of_variants).collect();
     let sources: Vec<&str> = images.iter().map(|image| image.src.as_str()).collect();
-    let copies = store::copied_pictures(&mut *sql, &sources).await?;
+    let copies = store::copied_images(&mut *sql, &sources).await?;
     for image in images {
         if let Some(copy) = copies.get(&image.src) {
             image.src.clone_from(copy);

@@ -51,27 +51,27 @@ async fn serve(
         Ok(uploaded) => uploaded,
         Err(problem) => return problem.into_response(),
     };
-    if let Some(picture) = uploaded {
+    if let Some(image) = uploaded {
         let media_type = match name.ends_with(".png") {
             true => "image/png",
             false => "image/jpeg",
         };
-        let mut response = cacheable(&headers, media_type, picture.into(), "images");
+        let mut response = cacheable(&headers, media_type, image.into(), "images");
         response
             .headers_mut()
             .insert(header::CACHE_CONTROL, CACHEABLE);
         return response;
     }
-    let picture = match name.strip_suffix(".svg") {
+    let image = match name.strip_suffix(".svg") {
         Some("demo-icon") => Some(DEMO_ICON.to_owned()),
         name => name
             .and_then(|name| name.split_once('-'))
             .and_then(|(drawing, palette)| draw(drawing, palette)),
     };
-    let Some(picture) = picture else {
+    let Some(image) = image else {
         return not_found();
     };
-    let mut response = cacheable(&headers, "image/svg+xml", picture.into_bytes(), "images");
+    let mut response = cacheable(&headers, "image/svg+xml", image.into_bytes(), "images");
     response
         .headers_mut()
         .insert(header::CACHE_CONTROL, CACHEABLE);

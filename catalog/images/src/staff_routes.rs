@@ -77,14 +77,14 @@ async fn progress(pool: &Pool, scope: &Scope, status: StatusCode) -> Answer {
 }
 
 /// Returns how many pictures of other shops are copied, and which failed.
-#[utoipa::path(get, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = ImageCopies)))]
+#[utoipa::path(get, path = paths::IMAGE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 200, body = ImageCopies)))]
 async fn show(State(pool): State<Pool>, staff: Staff) -> Answer {
     progress(&pool, &staff.scope(), StatusCode::OK).await
 }
 
 /// Copies all pictures that products show from other shops, in the background. Also tries those
 /// again that failed.
-#[utoipa::path(post, path = paths::PICTURE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ImageCopies)))]
+#[utoipa::path(post, path = paths::IMAGE_COPIES, extensions(("x-permission" = json!("import")), ("x-seller" = json!(true))), responses((status = 202, body = ImageCopies)))]
 async fn start(State(pool): State<Pool>, staff: Staff) -> Answer {
     crate::copy::copy_all(&pool, staff.scope().as_argument())
         .await

@@ -344,14 +344,14 @@ fn scale(upload: &[u8]) -> image::ImageResult<Vec<Vec<u8>>> {
         )));
     }
     let orientation = decoder.orientation()?;
-    let mut picture = color::decode_as_srgb(decoder, upload)?;
-    picture.apply_orientation(orientation);
+    let mut image = color::decode_as_srgb(decoder, upload)?;
+    image.apply_orientation(orientation);
     let encode = |size: u32| {
-        let is_small = picture.width() <= size && picture.height() <= size;
+        let is_small = image.width() <= size && image.height() <= size;
         let scaled = if is_small {
-            picture.clone()
+            image.clone()
         } else {
-            picture.resize(size, size, FilterType::Triangle)
+            image.resize(size, size, FilterType::Triangle)
         };
         let mut bytes = Vec::new();
         JpegEncoder::new_with_quality(&mut bytes, QUALITY).encode_image(&on_white(&scaled))?;
@@ -361,13 +361,12 @@ fn scale(upload: &[u8]) -> image::ImageResult<Vec<Vec<u8>>> {
 }
 
 /// JPEG has no transparency.
-fn on_white(picture: &DynamicImage) -> DynamicImage {
-    if !picture.color().has_alpha() {
-        return picture.to_rgb8().into();
+fn on_white(image: &DynamicImage) -> DynamicImage {
+    if !image.color().has_alpha() {
+        return image.to_rgb8().into();
     }
-    let mut flat =
-        image::RgbImage::from_pixel(picture.width(), picture.height(), image::Rgb([255; 3]));
-    for (x, y, pixel) in picture.to_rgba8().enumerate_pixels() {
+    let mut flat = image::RgbImage::from_pixel(image.width(), image.height(), image::Rgb([255; 3]));
+    for (x, y, pixel) in image.to_rgba8().enumerate_pixels() {
         let alpha = u32::from(pixel[3]);
         let mix = |channel: u8| {
             u8::try_from((u32::from(channel) * alpha + 255 * (255 - alpha)) / 255)
@@ -387,7 +386,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn pictures_are_in_the_folder_of_the_url_and_older_ones_are_still_found() {
+    async fn images_are_in_the_folder_of_the_url_and_older_ones_are_still_found() {
         let bucket: Arc<dyn ObjectStore> = Arc::new(object_store::memory::InMemory::new());
         let old = ObjectPath::from("old-1600.jpg");
         bucket.put(&old, "old".into()).await.unwrap();
@@ -411,7 +410,7 @@ mod tests {
     }
 
     #[test]
-    fn pictures_are_scaled_and_lose_their_transparency() {
+    fn images_are_scaled_and_lose_their_transparency() {
         let mut png = Vec::new();
         let clear = image::RgbaImage::from_pixel(1_000, 500, image::Rgba([0, 0, 0, 0]));
         DynamicImage::from(clear)
@@ -425,7 +424,7 @@ mod tests {
         assert_eq!(
             sizes
                 .iter()
-                .map(|picture| (picture.width(), picture.height()))
+                .map(|image| (image.width(), image.height()))
                 .collect::<Vec<_>>(),
             [(320, 160), (800, 400), (1_000, 500)]
         );

@@ -153,7 +153,7 @@ pub(crate) struct Listing {
     pub(crate) tax_category: Option<String>,
     pub(crate) state: Option<ProductState>,
     /// Each image once, with the position of its row.
-    pub(crate) pictures: Vec<(usize, Image)>,
+    pub(crate) images: Vec<(usize, Image)>,
     /// Names of the options. The file can lack them.
     pub(crate) options: Vec<Option<String>>,
     pub(crate) variants: Vec<ListedVariant>,
@@ -177,7 +177,7 @@ pub(crate) struct ListedVariant {
     pub(crate) weight_g: Option<u32>,
     pub(crate) barcode: Change<String>,
     pub(crate) contents: Change<Contents>,
-    pub(crate) picture: Option<Image>,
+    pub(crate) image: Option<Image>,
     pub(crate) units: Option<Units>,
     pub(crate) goods: Goods,
     /// The kind of goods, and how many of them the shop may sell on backorder.
@@ -270,7 +270,7 @@ impl Listing {
         }
         listing.read_tax(&rows);
         listing.options = options(&rows);
-        listing.read_pictures(&rows);
+        listing.read_images(&rows);
         // Shopify says it only in the first row.
         let is_gift_card = rows.first().and_then(|row| row.goods.is_gift_card);
         for (at, row) in rows.iter().enumerate() {
@@ -297,12 +297,12 @@ impl Listing {
     }
 
     /// URLs of all images in the file.
-    pub(crate) fn picture_sources(&self) -> impl Iterator<Item = &str> {
-        let of_product = self.pictures.iter().map(|(_, image)| image);
+    pub(crate) fn image_sources(&self) -> impl Iterator<Item = &str> {
+        let of_product = self.images.iter().map(|(_, image)| image);
         let of_variants = self
             .variants
             .iter()
-            .filter_map(|variant| variant.picture.as_ref());
+            .filter_map(|variant| variant.image.as_ref());
         of_product
             .chain(of_variants)
             .map(|image| image.src.as_str())
@@ -403,17 +403,17 @@ impl Listing {
         };
     }
 
-    fn read_pictures(&mut self, rows: &[Row]) {
+    fn read_images(&mut self, rows: &[Row]) {
         let mut seen = HashSet::new();
         for (at, row) in rows.iter().enumerate() {
-            for picture in &row.pictures {
-                let src = &picture.src.text;
+            for image in &row.images {
+                let src = &image.src.text;
                 if seen.insert(src) {
                     let image = Image {
                         src: src.clone(),
-                        alt: text(picture.alt.as_ref()).map(str::to_owned),
+                        alt: text(image.alt.as_ref()).map(str::to_owned),
                     };
-                    self.pictures.push((at, image));
+                    self.images.push((at, image));
                 }
             }
         }
@@ -485,7 +485,7 @@ impl Listing {
         let barcode = detail.change(&row.barcode, |text| values::barcode(text).map(Some));
         let unit = text(row.contents_unit.as_ref()).unwrap_or_default();
         let contents = detail.change(&row.contents, |size| contents(size, unit, separators));
-        let picture = text(row.variant_picture.as_ref()).map(|src| Image {
+        let image = text(row.variant_image.as_ref()).map(|src| Image {
             src: src.to_owned(),
             alt: None,
         });
@@ -504,7 +504,7 @@ impl Listing {
             weight_g,
             barcode,
             contents,
-            picture,
+            image,
             units,
             goods,
             supply,

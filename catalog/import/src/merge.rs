@@ -112,7 +112,7 @@ pub(crate) fn merge(
         return merger.merged;
     }
     merger.texts(shop.profile);
-    merger.pictures();
+    merger.images();
     merger.ask_about_dates(before);
     merger.variants(shop, before.is_none());
     merger.skip_invalid(before);

@@ -133,7 +133,7 @@ pub(crate) struct Report {
     pub(crate) stock_counts: Option<usize>,
     /// A remark already says that images come from another shop.
     #[serde(skip)]
-    pub(crate) names_foreign_pictures: bool,
+    pub(crate) names_foreign_images: bool,
 }
 
 /// What a product adds to the counts of a report, whether it has changed or not.
@@ -320,7 +320,7 @@ impl Report {
     ) {
         self.add(Tally::of(after));
         if is_changed {
-            self.note_pictures(after);
+            self.note_images(after);
         }
         match before {
             Some(_) if !is_changed => self.unchanged += 1,
@@ -344,12 +344,12 @@ impl Report {
     }
 
     /// Merchants close the old shop after they have moved, and its images vanish.
-    fn note_pictures(&mut self, product: &ProductRecord) {
+    fn note_images(&mut self, product: &ProductRecord) {
         let mut sources = product.images.iter().map(|image| &image.src);
-        if self.names_foreign_pictures || !sources.any(|src| src.starts_with("http")) {
+        if self.names_foreign_images || !sources.any(|src| src.starts_with("http")) {
             return;
         }
-        self.names_foreign_pictures = true;
+        self.names_foreign_images = true;
         self.remarks_total += 1;
         let remark = Remark {
             line: 0,

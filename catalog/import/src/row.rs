@@ -114,8 +114,8 @@ pub(crate) struct Row {
     pub(crate) barcode: Option<Cell>,
     pub(crate) contents: Option<Cell>,
     pub(crate) contents_unit: Option<Cell>,
-    pub(crate) pictures: Vec<ImageCells>,
-    pub(crate) variant_picture: Option<Cell>,
+    pub(crate) images: Vec<ImageCells>,
+    pub(crate) variant_image: Option<Cell>,
 }
 
 impl Row {
@@ -137,12 +137,12 @@ impl Row {
             &mut self.weight,
             &mut self.barcode,
             &mut self.contents,
-            &mut self.variant_picture,
+            &mut self.variant_image,
         ];
-        let pictures = self.pictures.len();
-        self.pictures
-            .retain(|picture| *picture.src.column != *damage.column);
-        if details.map(take).contains(&true) || self.pictures.len() < pictures {
+        let images = self.images.len();
+        self.images
+            .retain(|image| *image.src.column != *damage.column);
+        if details.map(take).contains(&true) || self.images.len() < images {
             let remark = messages::cell_skipped(&damage.column, &damage.reason);
             self.remarks.push(remark);
             return true;

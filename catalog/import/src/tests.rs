@@ -59,7 +59,7 @@ fn a_table_of_ones_own_is_read_as_its_writer_meant_it() {
 }
 
 #[test]
-fn a_cell_can_have_paragraphs_or_several_pictures() {
+fn a_cell_can_have_paragraphs_or_several_images() {
     let file = "Name,Price,Description,Images\n\
         Cup,5,\"White.\n\nOf clay.\",\"https://x.example/w_9,h_9/a.jpg, https://x.example/b c.jpg|https://x.example/d.jpg\"\n";
     let cup = imported(file).remove(0);

@@ -637,8 +637,8 @@ impl Writer {
             },
         );
         let sources = products.iter().flat_map(|product| &product.listings);
-        let sources = sources.flat_map(|(_, listing)| listing.picture_sources());
-        let copies = store::copied_pictures(sql, &sources.collect::<Vec<_>>()).await?;
+        let sources = sources.flat_map(|(_, listing)| listing.image_sources());
+        let copies = store::copied_images(sql, &sources.collect::<Vec<_>>()).await?;
         let profile = store::profile(sql).await?;
         let mut stored = products
             .iter()

@@ -326,7 +326,7 @@ pub async fn handles_by_short_sku(
 }
 
 /// Returns the paths of the images that the shop has copied, by their old URLs.
-pub async fn copied_pictures(
+pub async fn copied_images(
     sql: &mut PgConnection,
     sources: &[&str],
 ) -> Result<HashMap<String, String>, sqlx::Error> {

@@ -75,7 +75,7 @@ pub fn routes() -> OpenApiRouter<Reviews> {
         .routes(routes!(own, write, delete_own))
         .routes(routes!(helpful, not_helpful))
         .routes(routes!(report))
-        .routes(routes!(add_picture))
+        .routes(routes!(add_image))
         .route(paths::OWN_REVIEW_TEXT, put(write_text))
         .route(paths::ERASURES, post(privacy::erase))
         .route(CUSTOMER_DATA, get(privacy::customer_data))
@@ -237,7 +237,7 @@ async fn write(
     let (product, skus) = product(&reviews, name).await?;
     let database_error = |error: sqlx::Error| database_error(&error);
     limit(&reviews, shopper, "review", rules::MAX_DAILY).await?;
-    if !store::owns_pictures(&reviews.pool, shopper, &fields.pictures)
+    if !store::owns_images(&reviews.pool, shopper, &fields.pictures)
         .await
         .map_err(database_error)?
     {
@@ -267,7 +267,7 @@ async fn write_text(
     let own = store::own(&reviews.pool, product, shopper).await;
     let own = own.map_err(|error| database_error(&error))?;
     let pictures = own.into_iter().flat_map(|own| own.review.pictures);
-    fields.pictures = pictures.map(|picture| picture.src).collect();
+    fields.pictures = pictures.map(|image| image.src).collect();
     write(State(reviews), headers, Path(name), StrictJson(fields)).await
 }
 
@@ -345,19 +345,19 @@ async fn report(
 }
 
 /// Stores a picture for a review. The body is a JPEG, PNG or WebP image.
-#[utoipa::path(post, path = paths::REVIEW_PICTURES, request_body(content = Vec<u8>, content_type = "image/*"),
+#[utoipa::path(post, path = paths::REVIEW_IMAGES, request_body(content = Vec<u8>, content_type = "image/*"),
     responses((status = 201, body = UploadedPicture), (status = 400), (status = 401), (status = 413), (status = 429),
         (status = 503)))]
-async fn add_picture(State(reviews): State<Reviews>, request: Request) -> Answer {
+async fn add_image(State(reviews): State<Reviews>, request: Request) -> Answer {
     // Read the body only for shoppers who may upload it.
     let shopper = signed_in(&reviews.verifier, request.headers())?;
-    limit(&reviews, shopper, "picture", rules::MAX_DAILY_PICTURES).await?;
+    limit(&reviews, shopper, "picture", rules::MAX_DAILY_IMAGES).await?;
     let body = axum::body::to_bytes(request.into_body(), MAX_UPLOAD_BYTES).await;
     let body = body.map_err(|_| {
         Problem::new(ProblemType::BodyTooLarge).detail("a picture may have at most 15 MiB")
     })?;
     let src = reviews.images.add(body, shopper.uuid()).await?;
-    store::add_picture(&reviews.pool, shopper, &src)
+    store::add_image(&reviews.pool, shopper, &src)
         .await
         .map_err(|error| database_error(&error))?;
     Ok(private(StatusCode::CREATED, &UploadedPicture { src }))

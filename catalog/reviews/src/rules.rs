@@ -7,13 +7,13 @@ use texts::clean;
 const MAX_TITLE: usize = 200;
 const MAX_TEXT: usize = 5_000;
 const MAX_AUTHOR: usize = 80;
-const MAX_PICTURES: usize = 5;
+const MAX_IMAGES: usize = 5;
 
 /// Reviews that a shopper may write or change in a day.
 pub(crate) const MAX_DAILY: i32 = 20;
 
 /// Images that a shopper may upload in a day.
-pub(crate) const MAX_DAILY_PICTURES: i32 = 50;
+pub(crate) const MAX_DAILY_IMAGES: i32 = 50;
 
 /// Votes and reports of a shopper in a day.
 pub(crate) const MAX_DAILY_VOTES: i32 = 200;
@@ -69,9 +69,9 @@ pub(crate) fn checked(review: ReviewFields) -> Result<ReviewFields, Problem> {
         messages::too_long(MAX_TEXT),
     );
     refuse(
-        review.pictures.len() <= MAX_PICTURES,
+        review.pictures.len() <= MAX_IMAGES,
         "pictures",
-        messages::too_many(MAX_PICTURES),
+        messages::too_many(MAX_IMAGES),
     );
     match wrong.is_empty() {
         true => Ok(review),

@@ -433,7 +433,7 @@ pub(crate) async fn erase(
     Ok(sql.commit().await?)
 }
 
-pub(crate) async fn add_picture(
+pub(crate) async fn add_image(
     sql: &Pool,
     shopper: ShopperId,
     src: &str,
@@ -449,7 +449,7 @@ pub(crate) async fn add_picture(
 }
 
 /// Returns whether the shopper uploaded all of these images.
-pub(crate) async fn owns_pictures(
+pub(crate) async fn owns_images(
     sql: &Pool,
     shopper: ShopperId,
     pictures: &[String],

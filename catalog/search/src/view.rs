@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use catalog_api::{
     ContentsUnit, Good, ListItem, MAX_LOOKS, PageDetails, PriceQuote, PriceUnit, PricingAttributes,
     Product, ProductOption, ShopProfile, Supply, TAX_EXEMPT, TranslationFields, UnitPrice, Variant,
-    VariantStock, pictured_option,
+    VariantStock, image_option,
 };
 use catalog_products::{
     option_translations,
@@ -103,11 +103,11 @@ pub(crate) fn page_details(content: &ProductRecord, reader: Reader<'_>) -> PageD
 
 /// The colors of a product, if each has its own image.
 fn looks(variants: &[VariantRecord], reader: Reader<'_>) -> Vec<String> {
-    let pictures = variants.iter().map(|variant| {
-        let picture = variant.image.as_ref().map(|image| image.src.as_str());
-        (&variant.options[..], picture)
+    let images = variants.iter().map(|variant| {
+        let image = variant.image.as_ref().map(|image| image.src.as_str());
+        (&variant.options[..], image)
     });
-    let Some(option) = pictured_option(&pictures.collect::<Vec<_>>()) else {
+    let Some(option) = image_option(&images.collect::<Vec<_>>()) else {
         return Vec::new();
     };
     let word = |text: &str| option_translations::word(text, reader.language, reader.shop);

@@ -198,7 +198,7 @@ async fn variants_are_found_by_words_and_by_skus() {
 }
 
 #[tokio::test]
-async fn a_repeated_upload_adds_no_second_picture() {
+async fn a_repeated_upload_adds_no_second_image() {
     let (_, _server, staff) = start().await;
     let product = staff.post("products", lamp()).await.json();
     let path = format!("{}/pictures", path_of(&product));
@@ -658,7 +658,7 @@ async fn the_merchant_chooses_name_pages_and_the_currency_of_each_language() {
 }
 
 #[tokio::test]
-async fn the_merchant_shows_a_picture_on_the_home_page() {
+async fn the_merchant_shows_an_image_on_the_home_page() {
     let (database, server, staff) = start().await;
     database.import(fixture(), &[]);
     let stored = upload(&staff, "shop/pictures", black_png(40, 20)).await;

@@ -38,7 +38,7 @@ fn count(database: &Database) -> String {
 }
 
 #[tokio::test]
-async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
+async fn each_product_has_a_maker_a_category_and_images_that_exist() {
     let folder = tempfile::tempdir().unwrap();
     let database = Database::create().await;
     assert_eq!(count(&database), "0\n");
@@ -59,7 +59,7 @@ async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
     assert_eq!(names, ["Clothing", "Garden", "Home", "Kitchen", "Travel"]);
 
     let page = server.read("/v1/products?sort=newest&limit=100").await;
-    let mut pictures = HashSet::new();
+    let mut images = HashSet::new();
     for item in page["items"].as_array().unwrap() {
         let product = server
             .read(&format!(
@@ -72,14 +72,14 @@ async fn each_product_has_a_maker_a_category_and_pictures_that_exist() {
             "{product}"
         );
         for variant in product["variants"].as_array().unwrap() {
-            pictures.insert(variant["image"]["src"].as_str().unwrap().to_owned());
+            images.insert(variant["image"]["src"].as_str().unwrap().to_owned());
         }
     }
-    assert!(pictures.len() > 50);
-    for path in &pictures {
-        let picture = server.get(path).await.expect(200);
-        assert_eq!(picture.header("content-type"), "image/svg+xml", "{path}");
-        let svg = picture.text;
+    assert!(images.len() > 50);
+    for path in &images {
+        let image = server.get(path).await.expect(200);
+        assert_eq!(image.header("content-type"), "image/svg+xml", "{path}");
+        let svg = image.text;
         assert!(
             svg.len() < 3_000
                 && svg.contains("prefers-color-scheme:dark")

@@ -412,17 +412,17 @@ async fn former_addresses_lead_to_the_product() {
 /// A shop on this machine that has one image, a redirect to it, and a page. Also returns the
 /// number of its requests.
 async fn old_shop() -> (String, Arc<AtomicUsize>) {
-    let mut picture = std::io::Cursor::new(Vec::new());
+    let mut image = std::io::Cursor::new(Vec::new());
     let pixels = image::RgbImage::from_pixel(8, 8, image::Rgb([200, 30, 30]));
     pixels
-        .write_to(&mut picture, image::ImageFormat::Png)
+        .write_to(&mut image, image::ImageFormat::Png)
         .unwrap();
-    let mut picture = picture.into_inner();
+    let mut image = image.into_inner();
     // Cameras add more data after the image. An upload may be as large.
-    picture.resize(10 * 1024 * 1024, 0);
-    let picture = axum::body::Bytes::from(picture);
+    image.resize(10 * 1024 * 1024, 0);
+    let image = axum::body::Bytes::from(image);
     let app = axum::Router::new()
-        .route("/lamp.png", axum::routing::get(async move || picture))
+        .route("/lamp.png", axum::routing::get(async move || image))
         .route(
             "/old.png",
             axum::routing::get(async || axum::response::Redirect::permanent("/lamp.png")),
@@ -442,7 +442,7 @@ async fn old_shop() -> (String, Arc<AtomicUsize>) {
 }
 
 #[tokio::test]
-async fn pictures_move_into_the_shop() {
+async fn images_move_into_the_shop() {
     let (old, requests) = old_shop().await;
     let file = format!(
         "Handle,Title,Price,Image Src,Image Alt Text\nlamp,Lamp,9,{old}/lamp.png,Red\nlamp,,,{old}/old.png,\nmug,Mug,5,{old}/page.png,\n"
@@ -544,7 +544,7 @@ async fn lists_find_their_products_and_take_nothing_from_others() {
 }
 
 #[tokio::test]
-async fn the_preview_says_once_that_pictures_come_from_the_old_shop() {
+async fn the_preview_says_once_that_images_come_from_the_old_shop() {
     let database = Database::create().await;
     let file = "Name,Price,Image\nCup,5,https://x.example/1.jpg\nMug,5,https://x.example/2.jpg\n";
     let report = import(&database, file, &["--dry-run"]);

@@ -140,14 +140,14 @@ async fn votes_count_once_and_three_reports_hide_a_review() {
 }
 
 #[tokio::test]
-async fn a_shopper_cannot_flood_the_shop_with_reviews_or_use_the_pictures_of_others() {
+async fn a_shopper_cannot_flood_the_shop_with_reviews_or_use_the_images_of_others() {
     let database = Database::create().await;
     database.import(fixture(), &[]);
     let server = Server::start(&database).await;
     let add_image = |file: &[u8]| upload(&server.shopper(1), "/v1/review-pictures", file);
     add_image(b"<svg onload=alert(1)>").await.expect(400);
-    let picture = add_image(&black_png(2_000, 1_000)).await.expect(201).json();
-    let src = picture["src"].as_str().unwrap();
+    let image = add_image(&black_png(2_000, 1_000)).await.expect(201).json();
+    let src = image["src"].as_str().unwrap();
     let served = server.get(&src.replace("1600", "320")).await;
     assert_eq!(served.header("content-type"), "image/jpeg");
     let small = image::load_from_memory(&served.bytes).unwrap();

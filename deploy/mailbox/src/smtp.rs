@@ -14,7 +14,7 @@ use crate::{
     refusals::{OF_MAIL_SERVERS, Refusals},
 };
 
-/// Size limit of an e-mail. The shop sends no pictures, and its mails have less than 50 KiB.
+/// Size limit of an e-mail. The shop sends no images, and its mails have less than 50 KiB.
 const MAX_EMAIL_BYTES: u64 = 1024 * 1024;
 
 /// Size limit of a line. RFC 5321 section 4.5.3.1 allows 1,000 bytes, but some clients send longer

@@ -10,7 +10,7 @@ use krilla::{
     color::rgb,
     destination::XyzDestination,
     geom::{PathBuilder, Point, Rect, Size, Transform},
-    image::Image,
+    image::Image as PdfImage,
     metadata::Metadata,
     num::NormalizedF32,
     outline::{Outline, OutlineNode},
@@ -47,14 +47,14 @@ impl From<&str> for PaperError {
 
 /// A raster image. Cheap to clone, and a document stores it once.
 #[derive(Clone, Debug)]
-pub struct Picture(Image);
+pub struct Image(PdfImage);
 
-impl Picture {
+impl Image {
     /// Reads a PNG or JPEG file.
     pub fn read(file: Vec<u8>) -> Option<Self> {
         let image = match file.starts_with(b"\x89PNG") {
-            true => Image::from_png(file.into(), true),
-            false => Image::from_jpeg(file.into(), true),
+            true => PdfImage::from_png(file.into(), true),
+            false => PdfImage::from_jpeg(file.into(), true),
         };
         image.ok().map(Self)
     }
@@ -72,7 +72,7 @@ impl Picture {
 pub struct Sheet {
     blocks: Vec<(Point, Block)>,
     bars: Vec<(Rect, [u8; 3])>,
-    pictures: Vec<(Point, Size, Picture)>,
+    images: Vec<(Point, Size, Image)>,
 }
 
 impl Sheet {
@@ -91,10 +91,10 @@ impl Sheet {
         self.bars.extend(area.map(|area| (area, color)));
     }
 
-    pub fn picture(&mut self, picture: &Picture, x: f32, y: f32, (width, height): (f32, f32)) {
+    pub fn image(&mut self, image: &Image, x: f32, y: f32, (width, height): (f32, f32)) {
         if let Some(size) = Size::from_wh(width, height) {
             let place = Point::from_xy(x, y);
-            self.pictures.push((place, size, picture.clone()));
+            self.images.push((place, size, image.clone()));
         }
     }
 }
@@ -138,7 +138,7 @@ impl Paper {
         };
         let mut page = self.document.start_page_with(size);
         let mut surface = page.surface();
-        for (place, size, Picture(image)) in sheet.pictures {
+        for (place, size, Image(image)) in sheet.images {
             surface.push_transform(&Transform::from_translate(place.x, place.y));
             surface.draw_image(image, size);
             surface.pop();

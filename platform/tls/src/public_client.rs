@@ -10,7 +10,7 @@ use tokio::time::{Instant, timeout_at};
 
 use crate::{Connector, HttpClient, RequestBody, TlsError};
 
-/// Size limit of a response. The largest ones are pictures, which may be as large as uploaded ones.
+/// Size limit of a response. The largest ones are images, which may be as large as uploaded ones.
 const MAX_BYTES: usize = 15 * 1024 * 1024;
 
 /// Servers on other continents need longer than our own.

@@ -50,7 +50,7 @@ fn handler(route: &Route) -> MethodRouter<Shop> {
     let method = route.method;
     match (route.service, route.path.as_str()) {
         (Service::Catalog, path) if route.is_shared => pages::catalog_data(path),
-        (Service::Catalog, catalog_paths::REVIEW_PICTURES) => on(method, handlers::upload),
+        (Service::Catalog, catalog_paths::REVIEW_IMAGES) => on(method, handlers::upload),
         (Service::Catalog, _) => on(method, handlers::personal_catalog),
         (Service::Orders, paths::REGISTER) => on(method, handlers::register),
         (Service::Orders, paths::CHECKOUT) => on(method, handlers::checkout),

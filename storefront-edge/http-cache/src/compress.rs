@@ -8,7 +8,7 @@ use http::{HeaderMap, HeaderValue, header};
 /// Smaller bodies fit into one packet anyway.
 const MIN_BYTES: usize = 1_024;
 
-/// Compressing a larger body would block a thread for too long. Such bodies are pictures or
+/// Compressing a larger body would block a thread for too long. Such bodies are images or
 /// exports.
 const MAX_BYTES: usize = 4 * 1024 * 1024;
 

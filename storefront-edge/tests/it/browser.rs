@@ -21,13 +21,13 @@ use crate::scripted::{Asked, Edge, Scripted, catalog, plain};
 /// Products of a list.
 const GOODS: usize = 24;
 
-const PICTURE: &str = "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 4 4' width='4' height='4'><path d='M0 0h4v4H0z'/></svg>";
+const IMAGE: &str = "<svg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 4 4' width='4' height='4'><path d='M0 0h4v4H0z'/></svg>";
 
 fn price(amount: i64) -> Value {
     json!({"amount": amount, "currency": "USD"})
 }
 
-fn picture(name: &str) -> Value {
+fn image(name: &str) -> Value {
     json!({"src": format!("/images/{name}.svg"), "alt": null})
 }
 
@@ -41,7 +41,7 @@ fn shirt() -> Value {
             let units = u8::from((color, size) != ("Ink", "L"));
             variants.push(json!({
                 "sku": format!("{color}-{size}"), "title": format!("{color} / {size}"), "options": options, "price": price(4_200),
-                "image": picture(color), "stock": {"available": units, "as_of": "2026-01-01T00:00:00Z"},
+                "image": image(color), "stock": {"available": units, "as_of": "2026-01-01T00:00:00Z"},
             }));
         }
     }
@@ -57,7 +57,7 @@ fn goods() -> Value {
         let id = format!("01910000-0000-7000-8000-{nth:012}");
         json!({
             "id": id, "handle": format!("shirt-{nth}"), "title": format!("Shirt {nth}"), "category": null, "vendor": null,
-            "price": price(4_200), "image": picture(&nth.to_string()), "available": 9,
+            "price": price(4_200), "image": image(&nth.to_string()), "available": 9,
         })
     };
     let items: Vec<Value> = (0..GOODS).map(item).collect();
@@ -76,7 +76,7 @@ fn answer(asked: &Asked) -> Response {
         "/v1/shop" => stored(Json(json!({"name": "Common Goods"}))),
         "/v1/categories" => stored(Json(json!([]))),
         _ if path.starts_with("/images/") => {
-            stored(([(header::CONTENT_TYPE, "image/svg+xml")], PICTURE))
+            stored(([(header::CONTENT_TYPE, "image/svg+xml")], IMAGE))
         }
         _ => plain(404, ""),
     }
@@ -95,7 +95,7 @@ async fn orders() -> Scripted {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_failed_picture_comes_back_or_leaves_an_empty_shelf() {
+async fn a_failed_image_comes_back_or_leaves_an_empty_shelf() {
     let is_first = Arc::new(AtomicBool::new(true));
     let broken = catalog(move |asked: Asked| {
         let fails = match asked.path.as_str() {
@@ -215,7 +215,7 @@ mod nightly {
     }
 
     #[tokio::test(flavor = "multi_thread")]
-    async fn the_first_visitor_of_a_slow_shop_sees_every_picture() {
+    async fn the_first_visitor_of_a_slow_shop_sees_every_image() {
         let slow = |asked: Asked| async move {
             tokio::time::sleep(Duration::from_secs(1)).await;
             answer(&asked)
@@ -233,7 +233,7 @@ mod nightly {
                 "the list",
                 "document.querySelectorAll('.shelf li').length == 24",
             );
-            // The browser loads pictures below the screen only when the shopper comes near.
+            // The browser loads images below the screen only when the shopper comes near.
             let loaded = "scrollBy(0, innerHeight), [...document.querySelectorAll('.shelf img')].filter((picture) => picture.naturalWidth).length";
             page.wait("all pictures", &format!("({loaded}) == {GOODS}"));
             let refused = page.run("performance.getEntriesByType('resource').filter(({responseStatus}) => responseStatus >= 400).map(({name}) => name)");

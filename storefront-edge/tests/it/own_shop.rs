@@ -210,7 +210,7 @@ async fn built_in_pages_find_the_macros_that_a_theme_lacks() {
     page.has("/delivery?currency=");
 }
 
-/// Bytes of the first view without pictures. Phones on slow networks load it in a second or two.
+/// Bytes of the first view without images. Phones on slow networks load it in a second or two.
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_view_is_light() {
     let shop = Shop::start(NOBODY, &[]).await;

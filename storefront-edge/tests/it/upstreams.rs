@@ -77,7 +77,7 @@ async fn if_all_instances_look_bad_some_requests_try_them_and_the_others_fail_at
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pictures_wait_for_their_turn_if_all_catalogs_look_bad() {
+async fn images_wait_for_their_turn_if_all_catalogs_look_bad() {
     let catalog = catalog(|_| async { plain(500, "broken") }).await;
     let edge = Edge::start(&catalog, &[], &[], &BUSY).await;
     until("an open circuit breaker", async || {

@@ -26,7 +26,7 @@ fn path(product: &Product) -> String {
 }
 
 fn media(image: &Image, voice: &dyn Voice) -> Value {
-    let mut media = json!({"type": "image", "url": voice.picture(&image.src)});
+    let mut media = json!({"type": "image", "url": voice.image_url(&image.src)});
     if let Some(alt) = &image.alt {
         media["alt_text"] = json!(alt);
     }
@@ -88,7 +88,7 @@ pub(super) fn shown(product: &Product, variants: Vec<Value>, voice: &dyn Voice) 
         json!({"name": option.name, "values": values.collect::<Vec<_>>()})
     };
     let options = product.options.iter().filter(|one| !one.values.is_empty());
-    let pictures = product.images.iter().map(|image| media(image, voice));
+    let images = product.images.iter().map(|image| media(image, voice));
     let mut shown = json!({
         "id": product.id,
         "handle": product.handle,
@@ -96,7 +96,7 @@ pub(super) fn shown(product: &Product, variants: Vec<Value>, voice: &dyn Voice) 
         "description": {"plain": plain(&product.description)},
         "url": voice.page(&path(product)),
         "price_range": {"min": price(lowest), "max": price(highest)},
-        "media": pictures.collect::<Vec<_>>(),
+        "media": images.collect::<Vec<_>>(),
         "options": options.map(option).collect::<Vec<_>>(),
         "tags": product.tags,
     });

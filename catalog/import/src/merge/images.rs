@@ -7,10 +7,10 @@ use super::{Loss, Merger};
 
 impl Merger<'_> {
     /// The images of the file replace those of the product.
-    pub(super) fn pictures(&mut self) {
+    pub(super) fn images(&mut self) {
         let mut images: Vec<Image> = Vec::new();
         let mut has_all = true;
-        for (at, image) in &self.listing.pictures {
+        for (at, image) in &self.listing.images {
             let row = &self.listing.rows[*at];
             if images.len() == MAX_ITEMS {
                 let text = messages::images_skipped(MAX_ITEMS);

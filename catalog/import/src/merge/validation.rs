@@ -40,11 +40,9 @@ fn column(place: &FieldPath) -> (&'static str, CellOf) {
             "options[0]" => ("Option 1", |row| row.options.first()?.value.as_ref()),
             "options[1]" => ("Option 2", |row| row.options.get(1)?.value.as_ref()),
             "options[2]" => ("Option 3", |row| row.options.get(2)?.value.as_ref()),
-            _ => ("Picture", |row| row.variant_picture.as_ref()),
+            _ => ("Picture", |row| row.variant_image.as_ref()),
         },
-        FieldPath::Image(..) => ("Picture", |row| {
-            row.pictures.first().map(|picture| &picture.src)
-        }),
+        FieldPath::Image(..) => ("Picture", |row| row.images.first().map(|image| &image.src)),
         FieldPath::Field("variants") => ("Variants", |row| row.price.as_ref()),
         FieldPath::Field(_) | FieldPath::Translation(..) => ("Handle", |row| row.handle.as_ref()),
     }

@@ -191,8 +191,8 @@ impl Merger<'_> {
             .apply(&mut variant.backorder_days);
         listed.barcode.clone().apply(&mut variant.barcode);
         listed.contents.clone().apply(&mut variant.contents);
-        if let Some(picture) = &listed.picture {
-            variant.image = Some(self.copied(picture));
+        if let Some(image) = &listed.image {
+            variant.image = Some(self.copied(image));
         }
     }
 }

@@ -130,7 +130,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         let own = each.get(nth).filter(|_| each.len() == variations.len());
         Some(cell.with(own.map(String::as_str).unwrap_or_default()))
     };
-    let picture = |src: Cell| ImageCells { src, alt: None };
+    let image = |src: Cell| ImageCells { src, alt: None };
     let is_single = variations.len() == 1;
     let price = cells.get("price").map(capped);
     let currency = cells.get("currency code").map(capped);
@@ -159,7 +159,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
             .get("tags")
             .map(|tags| tags.with(tags.text.replace('_', " ")));
         first.quantity = cells.get("quantity").filter(|_| is_single);
-        first.pictures = cells.starting("image").into_iter().map(picture).collect();
+        first.images = cells.starting("image").into_iter().map(image).collect();
     }
     rows
 }

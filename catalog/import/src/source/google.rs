@@ -93,7 +93,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         let each = values::list(&cell.text).into_iter();
         each.map(|src| cell.with(src))
     });
-    let picture = |src: Cell| ImageCells { src, alt: None };
+    let image = |src: Cell| ImageCells { src, alt: None };
     // Google's own categories can be numbers.
     let is_name = |cell: &Cell| !cell.text.bytes().all(|byte| byte.is_ascii_digit());
     // Some feeds have the size of a package there.
@@ -121,8 +121,8 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         compare_at: prices.compare_at,
         weight: cells.get("shipping weight"),
         barcode: cells.get("gtin"),
-        variant_picture: first.clone().filter(|_| has_group),
-        pictures: first.into_iter().chain(more).map(picture).collect(),
+        variant_image: first.clone().filter(|_| has_group),
+        images: first.into_iter().chain(more).map(image).collect(),
         ..Row::default()
     }]
 }

@@ -177,14 +177,14 @@ fn category(cell: Cell) -> Cell {
 }
 
 /// Images with a whole URL. The others are in a folder of the old shop.
-fn pictures(cells: &[Option<Cell>]) -> Vec<ImageCells> {
+fn images(cells: &[Option<Cell>]) -> Vec<ImageCells> {
     let each = cells.iter().flatten().flat_map(|cell| {
         let sources = values::list(&cell.text).into_iter();
         sources.map(|src| cell.with(src))
     });
     let has_address = |src: &Cell| src.text.starts_with("http");
-    let picture = |src: Cell| ImageCells { src, alt: None };
-    each.filter(has_address).map(picture).collect()
+    let image = |src: Cell| ImageCells { src, alt: None };
+    each.filter(has_address).map(image).collect()
 }
 
 fn weight(cells: &Cells<'_>) -> Option<Cell> {
@@ -277,7 +277,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         compare_at: prices.compare_at,
         weight: weight(cells),
         taxable: cells.filled("tax class name").map(is_taxed),
-        pictures: pictures(&[
+        images: images(&[
             cells.filled("base image"),
             cells.filled("additional images"),
         ]),
@@ -330,7 +330,7 @@ fn first_rows(cells: &Cells<'_>) -> Vec<Row> {
             compare_at: prices.compare_at,
             weight: weight(cells),
             taxable: cells.filled("tax class id").map(is_taxed),
-            pictures: pictures(&[cells.filled("image")]),
+            images: images(&[cells.filled("image")]),
             ..Row::default()
         });
     }

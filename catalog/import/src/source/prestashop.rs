@@ -112,7 +112,7 @@ fn goods(cells: &Cells<'_>) -> Goods {
 }
 
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
-    let pictures = cells.filled("image urls x y z").map(|urls| {
+    let images = cells.filled("image urls x y z").map(|urls| {
         let each = values::list(&urls.text).into_iter();
         each.map(|src| ImageCells {
             src: urls.with(src),
@@ -140,7 +140,7 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
             .or_else(|| cells.get("price tax excluded")),
         weight: cells.get("weight").map(|weight| weight.in_unit("kg")),
         barcode: barcode.or_else(|| cells.get("upc")),
-        pictures: pictures.unwrap_or_default(),
+        images: images.unwrap_or_default(),
         ..Row::default()
     }]
 }

@@ -309,12 +309,12 @@ fn goods(cells: &Cells<'_>) -> Goods {
 
 fn rows(cells: &Cells<'_>) -> Vec<Row> {
     let alt = filled(cells.get("image alt text"));
-    let picture = |src: Cell| ImageCells {
+    let image = |src: Cell| ImageCells {
         src,
         alt: alt.clone(),
     };
-    let pictures = cells.starting("image").into_iter();
-    let is_picture = |cell: &Cell| {
+    let images = cells.starting("image").into_iter();
+    let is_image = |cell: &Cell| {
         let column = super::plain(&cell.column);
         !column.ends_with("alt text") && !column.ends_with("position")
     };
@@ -356,12 +356,12 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         barcode: cells.get("barcode"),
         contents: cells.get("unit price total measure"),
         contents_unit: cells.get("unit price total measure unit"),
-        pictures: pictures
-            .filter(is_picture)
+        images: images
+            .filter(is_image)
             .flat_map(addresses)
-            .map(picture)
+            .map(image)
             .collect(),
-        variant_picture: cells.get("variant image"),
+        variant_image: cells.get("variant image"),
         ..Row::default()
     }]
 }

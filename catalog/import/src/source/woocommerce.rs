@@ -268,14 +268,14 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         remarks.push(reason);
     }
     let images = cells.filled("images");
-    let pictures = images.iter().flat_map(|images| {
+    let images = images.iter().flat_map(|images| {
         let each = values::list(&images.text).into_iter();
         each.map(|src| ImageCells {
             src: images.with(src),
             alt: None,
         })
     });
-    let pictures: Vec<ImageCells> = pictures.collect();
+    let images: Vec<ImageCells> = images.collect();
     // The class of a variation can be `parent`.
     let has_rate = |class: &Cell| !["parent", "standard"].contains(&class.text.as_str());
     let taxable = cells.filled("tax status").map(|status| {
@@ -310,11 +310,11 @@ fn rows(cells: &Cells<'_>) -> Vec<Row> {
         taxable,
         tax_code: cells.filled("tax class").filter(has_rate),
         barcode: cells.get("gtin upc ean or isbn"),
-        variant_picture: pictures
+        variant_image: images
             .first()
             .filter(|_| is_variation)
-            .map(|picture| picture.src.clone()),
-        pictures: if is_variation { Vec::new() } else { pictures },
+            .map(|image| image.src.clone()),
+        images: if is_variation { Vec::new() } else { images },
         ..Row::default()
     }]
 }

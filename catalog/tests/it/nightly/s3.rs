@@ -68,7 +68,7 @@ async fn catalog(folder: &Path, database: &Database, s3: &str, secret: &str) -> 
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn pictures_are_in_the_folder_of_the_bucket_and_an_outage_is_no_missing_picture() {
+async fn images_are_in_the_folder_of_the_bucket_and_an_outage_is_no_missing_image() {
     let programs = from_conda(&["seaweedfs"]);
     let folder = tempfile::tempdir().unwrap();
     let store = seaweedfs(&programs.path().join("env/bin/weed"), folder.path());

@@ -35,7 +35,7 @@ pub(crate) const INVENTORYCTL: &str = "inventoryctl";
 
 pub(crate) const TIME: &str = "time";
 pub(crate) const SNAPSHOT: &str = "inventory";
-pub(crate) const PICTURES: &str = "pictures.tar";
+pub(crate) const IMAGE_ARCHIVE: &str = "pictures.tar";
 
 /// Has the id of the shop. Absent in older backups.
 pub(crate) const SHOP: &str = "shop";
@@ -79,7 +79,7 @@ pub(crate) fn is_of_other_shop(backup: &Path, shop: Option<&str>) -> bool {
 fn check_complete(backup: &Path) -> anyhow::Result<()> {
     let dumps = DATABASES.map(|name| format!("{name}.dump"));
     let dumps = dumps.iter().map(String::as_str);
-    for name in dumps.chain([TIME, SNAPSHOT, PICTURES]) {
+    for name in dumps.chain([TIME, SNAPSHOT, IMAGE_ARCHIVE]) {
         let file = backup.join(name);
         File::open(&file)
             .with_context(|| format!("this is no complete backup: {}", file.display()))?;
@@ -241,7 +241,8 @@ impl<'a> Source<'a> {
         }
         fs::create_dir_all(&self.images)?;
         let mut tar = Command::new("tar");
-        tar.args(["--create", "--file"]).arg(backup.join(PICTURES));
+        tar.args(["--create", "--file"])
+            .arg(backup.join(IMAGE_ARCHIVE));
         // tar ends with 1 if somebody uploads an image meanwhile. The archive is complete nevertheless.
         run(tar.arg("--directory").arg(&self.images).arg("."), 1).map(drop)
     }

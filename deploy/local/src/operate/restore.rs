@@ -24,7 +24,7 @@ use crate::{
         supervisor::{Supervisor, install_servers},
     },
     operate::{
-        backup::{self, INVENTORYCTL, PICTURES, SNAPSHOT, TIME, encryption},
+        backup::{self, IMAGE_ARCHIVE, INVENTORYCTL, SNAPSHOT, TIME, encryption},
         real_shop::{self, MARK},
     },
 };
@@ -189,7 +189,7 @@ pub(crate) fn unpack_images(backup: &Path, folder: &Path) -> anyhow::Result<()> 
     fs::create_dir_all(folder)?;
     let mut tar = Command::new("tar");
     tar.args(["--extract", "--no-same-owner", "--file"]);
-    tar.arg(backup.join(PICTURES));
+    tar.arg(backup.join(IMAGE_ARCHIVE));
     backup::run(tar.arg("--directory").arg(folder), 0).map(drop)
 }
 

@@ -40,7 +40,7 @@ const PROGRAMS: [(&str, &str); 6] = [
         "pg_dump",
         "test \"$3\" != \"$BROKEN\" || exit 1; until test -z \"$WAIT_FOR\" || test -e \"$WAIT_FOR\"; do sleep 0.02; done; echo \"$3\"",
     ),
-    // Somebody uploads a picture during the backup.
+    // Somebody uploads an image during the backup.
     (
         "tar",
         "echo pictures; echo 'tar: .: file changed as we read it' >&2; exit 1",
@@ -122,7 +122,7 @@ fn names(folder: &Path) -> Vec<String> {
 }
 
 #[test]
-fn a_picture_or_a_slash_does_not_end_a_backup() {
+fn an_image_or_a_slash_does_not_end_a_backup() {
     let disk = Disk::new();
     fs::create_dir(disk.backups().join("today")).unwrap();
     let saved = run(&mut disk.save("today//"));

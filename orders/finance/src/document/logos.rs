@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use catalog_api::CatalogClient;
-use paper::Picture;
+use paper::Image;
 use storefront_service::background_context;
 
 /// Images by their URL. `None`: the PDF has no logo, because it is at another site or no catalog
 /// answers.
 #[derive(Clone, Default)]
-pub(crate) struct Logos(BTreeMap<String, Option<Picture>>);
+pub(crate) struct Logos(BTreeMap<String, Option<Image>>);
 
 impl Logos {
     /// Asks once for each logo.
@@ -18,11 +18,11 @@ impl Logos {
             return;
         };
         let file = catalog.image(&background_context(), src).await;
-        let picture = file.ok().flatten().and_then(Picture::read);
-        self.0.insert(src.to_owned(), picture);
+        let image = file.ok().flatten().and_then(Image::read);
+        self.0.insert(src.to_owned(), image);
     }
 
-    pub(super) fn get(&self, src: &str) -> Option<&Picture> {
+    pub(super) fn get(&self, src: &str) -> Option<&Image> {
         self.0.get(src)?.as_ref()
     }
 }

@@ -82,7 +82,7 @@ impl Writer<'_> {
         if let Some(logo) = self.shown.logo.as_deref().and_then(|src| logos.get(src)) {
             let (width, height) = logo.fit(self.inner / 2.0, LOGO);
             let x = MARGIN + self.inner - width;
-            self.sheet.picture(logo, x, self.y, (width, height));
+            self.sheet.image(logo, x, self.y, (width, height));
             self.y += height + GAP;
         }
     }

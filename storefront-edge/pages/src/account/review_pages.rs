@@ -157,7 +157,7 @@ pub(super) async fn form(
     }
 }
 
-/// The form has no pictures, so those of the last version stay.
+/// The form has no images, so those of the last version stay.
 async fn save(
     shop: &Shop,
     context: &CallContext,

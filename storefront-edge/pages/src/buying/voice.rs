@@ -177,7 +177,7 @@ impl Voice for ShopVoice {
         format!("{}{}{path}", self.home, self.base)
     }
 
-    fn picture(&self, source: &str) -> String {
+    fn image_url(&self, source: &str) -> String {
         let encoded = utf8_percent_encode(source, UNSAFE);
         match source {
             _ if source.starts_with("//") => format!("https:{encoded}"),

@@ -8,7 +8,7 @@
 
 use std::collections::BTreeMap;
 
-use catalog_api::{Image, Product, Variant, pictured_option};
+use catalog_api::{Image, Product, Variant, image_option};
 use serde::Serialize;
 
 use crate::view::Selection;
@@ -117,16 +117,16 @@ fn is_sold_out(variant: &Variant) -> bool {
 }
 
 /// The option that decides which image a variant has.
-fn pictured(product: &Product) -> Option<usize> {
-    let pictures = product.variants.iter().map(|variant| {
-        let picture = variant.image.as_ref().map(|image| image.src.as_str());
-        (&variant.options[..], picture)
+fn with_images(product: &Product) -> Option<usize> {
+    let images = product.variants.iter().map(|variant| {
+        let image = variant.image.as_ref().map(|image| image.src.as_str());
+        (&variant.options[..], image)
     });
-    pictured_option(&pictures.collect::<Vec<_>>())
+    image_option(&images.collect::<Vec<_>>())
 }
 
 /// Returns the options that are chosen by link, and the others.
-fn divide(product: &Product, pictured: Option<usize>) -> (Vec<usize>, Vec<usize>) {
+fn divide(product: &Product, with_images: Option<usize>) -> (Vec<usize>, Vec<usize>) {
     let all = 0..product.options.len();
     let [first, _, ..] = &product.variants[..] else {
         return (Vec::new(), all.collect());
@@ -137,7 +137,7 @@ fn divide(product: &Product, pictured: Option<usize>) -> (Vec<usize>, Vec<usize>
         let name = product.options[*option].name.to_lowercase();
         (varies, SIZE.contains(&name.as_str()))
     };
-    let plain = all.clone().filter(|option| Some(*option) != pictured);
+    let plain = all.clone().filter(|option| Some(*option) != with_images);
     let by_button = plain.max_by_key(rank);
     all.partition(|option| Some(*option) != by_button)
 }
@@ -161,11 +161,13 @@ pub(super) fn choose(product: &Product, wanted: &Selection) -> Option<Choice> {
         return None;
     }
     let known = known.flatten();
-    let pictured = pictured(product);
-    let (by_link, others) = divide(product, pictured);
+    let with_images = with_images(product);
+    let (by_link, others) = divide(product, with_images);
     // Lists show the first image, so a product with images of its looks opens with that one.
     let in_stock = variants.iter().find(|variant| !is_sold_out(variant));
-    let by_default = in_stock.filter(|_| pictured.is_none()).or(variants.first());
+    let by_default = in_stock
+        .filter(|_| with_images.is_none())
+        .or(variants.first());
     let shown = match &wanted.look {
         Some(look) => Some(of_look(variants, &by_link, look)?),
         None => known.or(by_default),
@@ -205,7 +207,7 @@ pub(super) fn choose(product: &Product, wanted: &Selection) -> Option<Choice> {
         is_wanted: wanted.is_some_and(|wanted| wanted.sku == variant.sku),
     };
     let row = |option: &usize| {
-        let links = links(variants, &by_link, *option, shown?, pictured);
+        let links = links(variants, &by_link, *option, shown?, with_images);
         Some(Row {
             name: names(product, &[*option]),
             values: links,
@@ -247,7 +249,7 @@ fn links(
     by_link: &[usize],
     option: usize,
     shown: &Variant,
-    pictured: Option<usize>,
+    with_images: Option<usize>,
 ) -> Vec<Link> {
     let kept = by_link.iter().copied().filter(|other| *other != option);
     let kept: Vec<usize> = kept.collect();
@@ -256,7 +258,10 @@ fn links(
         let variant = nearest.unwrap_or(&same[0]);
         Link {
             look: values(variant, by_link),
-            image: variant.image.clone().filter(|_| pictured == Some(option)),
+            image: variant
+                .image
+                .clone()
+                .filter(|_| with_images == Some(option)),
             is_chosen: name == value(shown, option),
             name,
         }
@@ -478,7 +483,7 @@ mod tests {
     }
 
     #[test]
-    fn products_without_pictures_of_variants_have_a_row_for_each_option() {
+    fn products_without_images_of_variants_have_a_row_for_each_option() {
         let plain = product(vec![variant(&[("Title", "Default")], None, 1)], &["a", "b"]);
         let choice = choose(&plain, &Selection::default()).unwrap();
         assert_eq!(labels(&choice), vec![("Default", true)]);

@@ -43,7 +43,7 @@ const PAGE_QUEUE: QueueLimits = QueueLimits {
 
 /// Images wait longer than pages, because the shopper already reads. A browser asks for dozens of
 /// them at once.
-const PICTURE_WAIT: Duration = Duration::from_secs(10);
+const IMAGE_WAIT: Duration = Duration::from_secs(10);
 
 /// Pause before a page or an image asks again whether it may try an instance that looks bad.
 const NEXT_TRY: Duration = Duration::from_millis(50);
@@ -109,7 +109,7 @@ fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 /// The paths of images begin with this.
-const PICTURES: &str = "/images/";
+const IMAGES: &str = "/images/";
 
 /// Requests to the same route usually take the same time. In the paths of the shop's services, the
 /// second and the fourth segment name the route: `/v1/products/{handle}/reviews`.
@@ -189,7 +189,7 @@ impl Instance {
             call._part = Some(part);
             return Ok(call);
         }
-        let longest = path.starts_with(PICTURES).then_some(PICTURE_WAIT);
+        let longest = path.starts_with(IMAGES).then_some(IMAGE_WAIT);
         if let Some(permits) = self.load.permits(class) {
             let permit = permits.enter(class, caller.client, longest).await;
             call._permit = Some(permit.ok_or_else(|| self.full(class.name()))?);
@@ -357,7 +357,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_kind_is_a_route_and_no_single_product_or_picture() {
+    fn a_kind_is_a_route_and_no_single_product_or_image() {
         assert_eq!(
             kind("/v1/products/lamp"),
             kind("/v1/products/vase?language=de")

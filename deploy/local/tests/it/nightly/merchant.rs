@@ -47,12 +47,12 @@ fn end_the_delay(page: &mut Page) {
     submit(page, &[], "form[action$='/start'] button");
 }
 
-fn add_picture(page: &mut Page) {
-    let picture = "new Promise((done) => {const canvas = document.createElement('canvas'); canvas.width = canvas.height = 400;
+fn add_image(page: &mut Page) {
+    let image = "new Promise((done) => {const canvas = document.createElement('canvas'); canvas.width = canvas.height = 400;
         canvas.getContext('2d').fillRect(50, 50, 300, 300);
         canvas.toBlob((blob) => {const files = new DataTransfer(); files.items.add(new File([blob], 'ladder.png', {type: 'image/png'}));
             const input = document.querySelector('#drop input'); input.files = files.files; input.dispatchEvent(new Event('change')); done(true)})})";
-    assert_eq!(page.run(picture), true);
+    assert_eq!(page.run(image), true);
     page.wait(
         "the picture",
         "!!document.querySelector('[data-picture] img')?.naturalWidth",
@@ -193,7 +193,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "the draft",
         "!!document.querySelector('#drop') && document.readyState == 'complete'",
     );
-    add_picture(&mut page);
+    add_image(&mut page);
     page.wait("the page", "document.readyState == 'complete'");
     submit(&mut page, &[], "[name=state][value=published]");
     page.run("document.querySelector('#product').requestSubmit()");

@@ -46,7 +46,7 @@ use crate::{
     stores::stores_agree,
 };
 
-const PICTURE: &[u8] = include_bytes!("../../../../contract/picture.png");
+const IMAGE: &[u8] = include_bytes!("../../../../contract/picture.png");
 const HOME: &str = "home.tar.gz";
 const CUSTOMER: &str = "ada@example.org";
 
@@ -155,10 +155,10 @@ async fn read(running: &Running, people: &People) -> Value {
         found[path] = customer.get(path).await.json();
     }
     found["cart"] = guest.get("/v1/cart").await.json();
-    let picture = &found["/v1/products/calm-kept"]["images"][0]["src"];
-    let picture = api.at(0).get(picture.as_str().unwrap());
-    let picture = api.at(0).follow(picture).await;
-    found["picture"] = json!({"status": picture.status});
+    let image = &found["/v1/products/calm-kept"]["images"][0]["src"];
+    let image = api.at(0).get(image.as_str().unwrap());
+    let image = api.at(0).follow(image).await;
+    found["picture"] = json!({"status": image.status});
     for (service, path) in STAFF {
         found[path] = read_as_staff(running, service, path).await;
     }
@@ -201,7 +201,7 @@ async fn fill(running: &Running, mailbox: &str) -> People {
     let id = product["id"].as_str().unwrap();
     let catalog = running.staff(ProcessKind::Catalog);
     let upload = catalog.request(Method::POST, &format!("products/{id}/pictures"));
-    let upload = upload.header("content-type", "image/png").body(PICTURE);
+    let upload = upload.header("content-type", "image/png").body(IMAGE);
     upload.await.expect_success();
     eventually("the picture", async || {
         let product = try_read(&api.at(0), "/v1/products/calm-kept").await?;
