@@ -13,8 +13,7 @@ fn open(shop: &Shop, path: &str) -> Page {
         page.send("Network.setCookie", cookie);
     }
     page.visit(&shop.browser.url(path));
-    let is_loaded = "!!document.querySelector('main') && document.readyState == 'complete'";
-    page.wait("the page", is_loaded);
+    page.wait_for("main");
     page
 }
 

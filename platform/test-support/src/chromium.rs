@@ -140,6 +140,50 @@ impl Page {
         }
     }
 
+    /// Waits for a completely loaded page on which the condition holds.
+    pub fn wait_loaded(&mut self, condition: &str) {
+        let loaded = format!("document.readyState == 'complete' && !!({condition})");
+        self.wait(condition, &loaded);
+    }
+
+    /// Waits for a loaded page with this element, and returns the expression that finds it.
+    pub fn wait_for(&mut self, selector: &str) -> String {
+        let element = format!("document.querySelector({selector:?})");
+        self.wait_loaded(&element);
+        element
+    }
+
+    pub fn wait_for_path(&mut self, path: &str) {
+        self.wait_loaded(&format!("location.pathname == {path:?}"));
+    }
+
+    /// Clicks an element as soon as a loaded page has it.
+    pub fn click(&mut self, selector: &str) {
+        let element = self.wait_for(selector);
+        self.run(&format!("{element}.click()"));
+    }
+
+    /// Runs a script, and waits for the page to which it leads.
+    pub fn leave(&mut self, script: &str) {
+        self.run(&format!("window.isOld = true; {script}"));
+        self.wait(script, "!window.isOld && document.readyState == 'complete'");
+    }
+
+    /// Presses and releases a key. `code` is its virtual key code.
+    pub fn press(&mut self, key: &str, code: u32) {
+        let text = if key == "Enter" { "\r" } else { "" };
+        for kind in ["keyDown", "keyUp"] {
+            let event = json!({"type": kind, "key": key, "code": key, "windowsVirtualKeyCode": code, "text": text});
+            self.send("Input.dispatchKeyEvent", event);
+        }
+    }
+
+    pub fn resize(&mut self, width: u32, height: u32) {
+        let size =
+            json!({"width": width, "height": height, "deviceScaleFactor": 1, "mobile": false});
+        self.send("Emulation.setDeviceMetricsOverride", size);
+    }
+
     pub fn visit(&mut self, url: &str) {
         self.send("Page.navigate", json!({"url": url}));
     }

@@ -161,8 +161,7 @@ fn open(edge: &Edge) -> Page {
 
 fn visit(page: &mut Page, edge: &Edge, path: &str) {
     page.visit(&format!("{}{path}", edge.base));
-    let is_open = format!("location.pathname == {path:?} && document.readyState == 'complete'");
-    page.wait("the page", &is_open);
+    page.wait_for_path(path);
 }
 
 fn choose(page: &mut Page, name: &str, value: &str) {
@@ -244,10 +243,7 @@ async fn no_letter_is_lost_on_a_slow_line() {
             assert_eq!(value(&mut page, name), text, "{name}");
         }
         page.run("document.querySelector('#sum .button').click()");
-        page.wait(
-            "the answer",
-            "document.readyState == 'complete' && !!document.querySelector('.note[role=alert]')",
-        );
+        page.wait_for(".note[role=alert]");
         let sent = bought.lock().unwrap().pop().unwrap();
         assert_eq!(sent["contact"]["email"], ADDRESS[0].1);
         assert_eq!(sent["billing"]["company"], "Ann AS");
@@ -260,10 +256,7 @@ async fn no_letter_is_lost_on_a_slow_line() {
         let sign_out = json!({"name": "session", "url": edge.base});
         page.send("Network.deleteCookies", sign_out);
         page.run("document.querySelector('#sum .button').click()");
-        page.wait(
-            "the explanation",
-            "document.readyState == 'complete' && document.body.innerText.includes('Ihre Eingaben sind noch da')",
-        );
+        page.wait_loaded("document.body.innerText.includes('Ihre Eingaben sind noch da')");
         for (name, text) in ADDRESS {
             assert_eq!(value(&mut page, name), text, "{name}");
         }
@@ -297,8 +290,7 @@ async fn the_note_about_wrong_fields_ends_with_their_correction() {
         // Unlike a click, this sends the empty contact.
         page.run("document.querySelector('#checkout').submit()");
         let messages = "document.querySelectorAll('.note[role=alert], #wrong-contact').length";
-        let is_refused = format!("document.readyState == 'complete' && {messages} == 2");
-        page.wait("the refusal", &is_refused);
+        page.wait_loaded(&format!("{messages} == 2"));
         fill(&mut page, "contact", "ann@example.org");
         assert_eq!(page.run(messages), 0);
     });

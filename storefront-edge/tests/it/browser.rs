@@ -159,10 +159,7 @@ mod nightly {
                 json!({"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": true}),
             );
             page.visit(&format!("{base}/products/shirt"));
-            page.wait(
-                "the page",
-                "document.readyState == 'complete' && !!document.querySelector('.hint')",
-            );
+            page.wait_for(".hint");
             assert_eq!(
                 page.run("document.querySelectorAll('[name=sku]:checked').length"),
                 0
@@ -270,10 +267,7 @@ mod nightly {
         tokio::task::block_in_place(|| {
             let mut page = Page::open();
             page.visit(&format!("{}/products/shirt", edge.base));
-            page.wait(
-                "the page",
-                "document.readyState == 'complete' && !!document.querySelector('.hint')",
-            );
+            page.wait_for(".hint");
             let rows =
                 "[...document.querySelectorAll('#choice .legend')].map((row) => row.innerText)";
             assert_eq!(

@@ -104,10 +104,7 @@ impl Shop {
         let session = json!({"name": "session", "value": token("eu"), "url": self.edge.base});
         page.send("Network.setCookie", session);
         page.visit(&format!("{}/checkout", self.edge.base));
-        page.wait(
-            "the form",
-            "document.readyState == 'complete' && !!document.querySelector('[name=country]')",
-        );
+        page.wait_for("[name=country]");
         page.run(
             "{ const list = document.querySelector('[name=country]'); list.value = 'NO';
                for (const event of ['input', 'change']) list.dispatchEvent(new Event(event, {bubbles: true})) }",

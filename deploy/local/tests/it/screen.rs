@@ -52,8 +52,7 @@ impl Screen {
     /// `base` is the prefix of the language, such as `/de`.
     pub(crate) fn open(running: &Running, width: u32, base: &str) -> Self {
         let mut page = Page::open();
-        let size = json!({"width": width, "height": 800, "deviceScaleFactor": 1, "mobile": false});
-        page.send("Emulation.setDeviceMetricsOverride", size);
+        page.resize(width, 800);
         page.send("Emulation.setScrollbarsHidden", json!({"hidden": true}));
         // The browser does not tell the size of what the worker fetches.
         page.send("Network.enable", json!({}));
@@ -114,9 +113,7 @@ impl Screen {
     }
 
     fn leave(&mut self, script: &str) {
-        self.page.run(&format!("window.isLeft = true; {script}"));
-        let is_loaded = "!window.isLeft && document.readyState == 'complete'";
-        self.page.wait(script, is_loaded);
+        self.page.leave(script);
         let found = self.check();
         let bytes = found["bytes"].as_u64().unwrap();
         assert!((1..MAX_BYTES).contains(&bytes), "{found}");

@@ -6,8 +6,7 @@ use test_support::Page;
 
 /// With `UPDATE_SCREENSHOTS=1`, saves the page as `docs/images/NAME.png`.
 pub(crate) fn take(page: &mut Page, name: &str) {
-    let size = json!({"width": 1280, "height": 800, "deviceScaleFactor": 1, "mobile": false});
-    page.send("Emulation.setDeviceMetricsOverride", size);
+    page.resize(1280, 800);
     page.wait("the page", "document.readyState == 'complete'");
     let image = page.send("Page.captureScreenshot", json!({}));
     page.send("Emulation.clearDeviceMetricsOverride", json!({}));

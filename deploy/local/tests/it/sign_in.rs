@@ -60,10 +60,7 @@ pub(crate) async fn sign_in_with_chromium(page: &mut Page, running: &Running, ad
     page.run(&format!(
         "document.querySelector('[name=code]').value = '{code}'; document.querySelector('main form button').click()"
     ));
-    page.wait(
-        "the account",
-        "location.pathname == '/account' && document.readyState == 'complete'",
-    );
+    page.wait_for_path("/account");
 }
 
 /// `accounts create-owner` for this topology.

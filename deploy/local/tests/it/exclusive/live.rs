@@ -82,8 +82,7 @@ mod nightly {
         let us = &running.edges()[1..2];
         let live = Live::start(&running, &["live", "--controls", "--fault-time", "5m"]);
         let page = &mut Page::open();
-        let phone = json!({"width": 360, "height": 800, "deviceScaleFactor": 1, "mobile": false});
-        page.send("Emulation.setDeviceMetricsOverride", phone);
+        page.resize(360, 800);
         page.visit(&live.url);
         sees(page, "[data-key=eu] .health", "selling");
         sees(page, "#primary", "^eu$");

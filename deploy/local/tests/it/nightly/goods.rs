@@ -52,15 +52,6 @@ async fn open() -> Running {
     running
 }
 
-fn click(page: &mut Page, selector: &str) {
-    let element = format!("document.querySelector({selector:?})");
-    page.wait(
-        selector,
-        &format!("document.readyState == 'complete' && !!{element}"),
-    );
-    page.run(&format!("{element}.click()"));
-}
-
 /// Waits until the page has a text. It shows the order as it was, so this loads it again.
 async fn shows(page: &mut Page, text: &str) {
     let has_text = format!("document.querySelector('main').innerText.includes({text:?})");
@@ -68,11 +59,7 @@ async fn shows(page: &mut Page, text: &str) {
         if page.run(&has_text) == true {
             return Some(());
         }
-        page.run("window.isOld = true; location.reload()");
-        page.wait(
-            "the page",
-            "!window.isOld && document.readyState == 'complete'",
-        );
+        page.leave("location.reload()");
         None
     })
     .await;
@@ -87,13 +74,10 @@ async fn buy(page: &mut Page, shop: &str, handle: &str, way: &str) {
     })
     .await;
     page.visit(&product);
-    click(page, ".buy button");
+    page.click(".buy button");
     page.wait("the cart", "!!document.querySelector('dialog[open]')");
     page.visit(&format!("{shop}/checkout"));
-    page.wait(
-        "the checkout",
-        "location.pathname == '/checkout' && document.readyState == 'complete'",
-    );
+    page.wait_for_path("/checkout");
     for (name, text) in TYPED {
         page.run(&format!(
             "document.querySelector('[name={name}]').value = {text:?}"
@@ -121,15 +105,12 @@ async fn buy(page: &mut Page, shop: &str, handle: &str, way: &str) {
     let ends_right = ["download", "licence-key"].contains(&handle);
     assert_eq!(page.run(&format!("!!{consent}")), ends_right, "{handle}");
     page.run(&format!("{consent}?.click()"));
-    click(page, "#sum .button");
+    page.click("#sum .button");
     if way == "online" {
         page.wait("the provider", "!!document.querySelector('[name=choice]')");
-        click(page, "button");
+        page.click("button");
     }
-    page.wait(
-        "the order",
-        "location.pathname.includes('/orders/') && document.readyState == 'complete'",
-    );
+    page.wait_loaded("location.pathname.includes('/orders/')");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -149,11 +130,11 @@ async fn shoppers_buy_each_kind_of_goods_and_pay_in_each_way() {
         buy(&mut page, &shop, handle, way).await;
         shows(&mut page, told).await;
     }
-    click(&mut page, "main a[href$='/withdrawal']");
+    page.click("main a[href$='/withdrawal']");
     page.wait("the form", "!!document.querySelector('[name^=units]')");
     page.run("document.querySelector('[name^=units]').value = 1");
     page.run("document.querySelector('[name=contact]').value = 'ada@example.com'");
-    click(&mut page, "main form .button");
+    page.click("main form .button");
     page.wait(
         "the confirmation",
         "document.body.innerText.includes('We received your withdrawal')",

@@ -33,51 +33,33 @@ impl Person {
         person
     }
 
-    /// Runs a script, and waits for the page to which it leads.
-    fn go(&mut self, script: &str) {
-        self.page.run(&format!("window.isOld = true; {script}"));
-        let is_new = "!window.isOld && document.readyState == 'complete'";
-        self.page.wait(script, is_new);
-    }
-
     fn open(&mut self, path: &str) {
-        self.go(&format!("location.assign('{}{path}')", self.site));
-    }
-
-    fn find(&mut self, selector: &str) -> String {
-        let element = format!("document.querySelector({selector:?})");
-        let is_there = format!("document.readyState == 'complete' && !!{element}");
-        self.page.wait(selector, &is_there);
-        element
+        self.page
+            .leave(&format!("location.assign('{}{path}')", self.site));
     }
 
     fn fill(&mut self, fields: &[(&str, &str)]) {
         for (selector, text) in fields {
-            let field = self.find(selector);
+            let field = self.page.wait_for(selector);
             self.page.run(&format!(
                 "Object.assign({field}, {{value: {text:?}}}).dispatchEvent(new Event('input', {{bubbles: true}}))"
             ));
         }
     }
 
-    fn click(&mut self, selector: &str) {
-        let element = self.find(selector);
-        self.page.run(&format!("{element}.click()"));
-    }
-
     /// Presses a button that leads to another page.
     fn press(&mut self, selector: &str) {
-        let element = self.find(selector);
-        self.go(&format!("{element}.click()"));
+        let element = self.page.wait_for(selector);
+        self.page.leave(&format!("{element}.click()"));
     }
 
     fn save(&mut self, form: &str) {
-        let form = self.find(form);
-        self.go(&format!("{form}.requestSubmit()"));
+        let form = self.page.wait_for(form);
+        self.page.leave(&format!("{form}.requestSubmit()"));
     }
 
     fn read(&mut self, selector: &str) -> String {
-        let element = self.find(selector);
+        let element = self.page.wait_for(selector);
         let text = self.page.run(&format!("{element}.innerText"));
         let text = text.as_str().unwrap();
         text.replace(['\u{2068}', '\u{2069}'], "")
@@ -95,8 +77,7 @@ impl Person {
     /// Checks that the page fits on a phone, and that everybody can use it.
     fn look(&mut self) {
         let page = &mut self.page;
-        let phone = json!({"width": 360, "height": 740, "deviceScaleFactor": 1, "mobile": false});
-        page.send("Emulation.setDeviceMetricsOverride", phone);
+        page.resize(360, 740);
         let is_wider = page.run("document.documentElement.scrollWidth > 360 && location.href");
         assert_eq!(is_wider, false);
         page.send("Emulation.clearDeviceMetricsOverride", json!({}));
@@ -127,7 +108,7 @@ impl Person {
             self.fill(&[("#manufacturer", name), ("#warnings", "None")]);
         }
         self.press("main form .primary");
-        self.click("[name=state][value=published]");
+        self.page.click("[name=state][value=published]");
         self.save("#product");
     }
 }
@@ -155,7 +136,7 @@ fn admit(owner: &mut Person, id: &str, name: &str) -> Person {
         ("#tax-number", "DE123456789"),
         ("#register", "HRB 1"),
     ]);
-    seller.click("#details [type=checkbox]");
+    seller.page.click("#details [type=checkbox]");
     seller.save("#details");
     owner.open(&page);
     owner.press("form[action$='/identity-check'] button");
@@ -176,8 +157,8 @@ async fn buy(shopper: &mut Person) -> String {
         shopper
             .sees(&format!("/products/{handle}"), "Add to cart")
             .await;
-        shopper.click(".buy button");
-        shopper.find("dialog[open]");
+        shopper.page.click(".buy button");
+        shopper.page.wait_for("dialog[open]");
     }
     shopper
         .sees("/cart", "Your contract is with The Potter.")
@@ -193,16 +174,18 @@ async fn buy(shopper: &mut Person) -> String {
         ("[name=country]", "DE"),
     ]);
     shopper.press("[formaction$='#delivery']");
-    shopper.click("[name='method.oilmill'][value=oilmill_post]");
+    shopper
+        .page
+        .click("[name='method.oilmill'][value=oilmill_post]");
     let is_priced = "document.querySelector('#sum .total').innerText.includes('€130.99')";
     shopper
         .page
         .wait("the price with the oil by post", is_priced);
     shopper.look();
     shopper.press("#sum .button");
-    shopper.find("[name=choice]");
-    shopper.click("button");
-    shopper.find("#goods");
+    shopper.page.wait_for("[name=choice]");
+    shopper.page.click("button");
+    shopper.page.wait_for("#goods");
     shopper.look();
     let path = shopper.page.run("location.pathname");
     path.as_str().unwrap().to_owned()
@@ -224,7 +207,7 @@ async fn block(running: &Running, owner: &mut Person, oilmill: &mut Person, shop
     owner.open("/sellers/oilmill");
     owner.look();
     owner.fill(&[("#reason", reason)]);
-    owner.click("[value=blocked]");
+    owner.page.click("[value=blocked]");
     owner.press("form[action$=decisions] button");
     shopper.sees("/sellers/oilmill", "does not sell here").await;
     oilmill.sees("/", reason).await;
@@ -237,7 +220,7 @@ async fn block(running: &Running, owner: &mut Person, oilmill: &mut Person, shop
     assert!(products.contains("Oil"), "{products}");
     assert!(!products.contains("Cup"), "{products}");
     owner.press("form[action='/as'].notice button");
-    owner.find("a[href='/operations']");
+    owner.page.wait_for("a[href='/operations']");
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -329,7 +312,7 @@ async fn two_sellers_sell_in_one_cart_ship_get_paid_and_take_back_a_return() {
     shopper.press("main form .button");
     shopper.sees(&order, "Oil Mill Lane 1").await;
     oilmill.open(&order);
-    oilmill.click("#refund .primary");
+    oilmill.page.click("#refund .primary");
     let preview = "!!document.querySelector('#refund .sums')";
     oilmill.page.wait("the preview", preview);
     oilmill.press("#refund [name=_confirmed]");

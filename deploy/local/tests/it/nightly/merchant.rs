@@ -40,10 +40,7 @@ pub(super) fn submit(page: &mut Page, fields: &[(&str, &str)], button: &str) {
 }
 
 fn end_the_delay(page: &mut Page) {
-    page.wait(
-        "the bar that offers to stop",
-        "!!document.querySelector('[data-work]') && document.readyState == 'complete'",
-    );
+    page.wait_for("[data-work]");
     submit(page, &[], "form[action$='/start'] button");
 }
 
@@ -61,10 +58,7 @@ fn add_image(page: &mut Page) {
 
 fn print_packing_slips(page: &mut Page, dashboard: &str) {
     page.visit(&format!("{dashboard}/orders"));
-    page.wait(
-        "the orders",
-        "!!document.querySelector('#list .pick input') && document.readyState == 'complete'",
-    );
+    page.wait_for("#list .pick input");
     // The button opens another tab, which the test does not see. The shop has one order, so the
     // test selects it twice.
     page.run(
@@ -78,10 +72,7 @@ fn print_packing_slips(page: &mut Page, dashboard: &str) {
 
 fn import_products_with_their_stock(page: &mut Page, dashboard: &str) {
     page.visit(&format!("{dashboard}/products/import"));
-    page.wait(
-        "the form",
-        "!!document.querySelector('#file') && document.readyState == 'complete'",
-    );
+    page.wait_for("#file");
     let choose =
         "(() => {const rows = ['Handle,Title,Option1 Name,Option1 Value,Variant SKU,Variant Inventory Qty,Variant Price',
             'stool,Stool,Title,Default Title,STOOL,6,30'];
@@ -89,15 +80,9 @@ fn import_products_with_their_stock(page: &mut Page, dashboard: &str) {
         document.querySelector('#file').files = files.files; return true})()";
     assert_eq!(page.run(choose), true);
     submit(page, &[], "form[data-plain] .primary");
-    page.wait(
-        "the preview",
-        "!!document.querySelector('form[action$=apply]') && document.readyState == 'complete'",
-    );
+    page.wait_for("form[action$=apply]");
     submit(page, &[], "form[action$=apply] .primary");
-    page.wait(
-        "the result",
-        "!!document.querySelector('form[action$=stock]') && document.readyState == 'complete'",
-    );
+    page.wait_for("form[action$=stock]");
     check(page);
     submit(
         page,
@@ -132,7 +117,7 @@ fn see_regions_and_the_last_drill(page: &mut Page, dashboard: &str) {
     fs::write(folder.join("run.json"), serde_json::to_vec(&run).unwrap()).unwrap();
     fs::write(folder.join("report.html"), report::html(&run).unwrap()).unwrap();
     page.visit(&format!("{dashboard}/operations"));
-    page.wait("the drill", "!!document.querySelector('a[href$=seen-in-the-dashboard]') && document.readyState == 'complete'");
+    page.wait_for("a[href$=seen-in-the-dashboard]");
     check(page);
     let seen = page.run("document.querySelector('main').innerText");
     assert!(
@@ -162,24 +147,14 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     let mut page = Page::open();
     let accept = |page: &mut Page, link: &str| {
         page.visit(link);
-        page.wait(
-            "the button",
-            "document.readyState == 'complete' && !!document.querySelector('[data-secret]')",
-        );
-        page.run("document.querySelector('[data-secret]').click()");
-        page.wait(
-            "the dashboard",
-            "location.pathname == '/' && document.readyState == 'complete'",
-        );
+        page.click("[data-secret]");
+        page.wait_for_path("/");
     };
     accept(&mut page, &owner_link(&running, &dashboard));
     check(&mut page);
 
     page.visit(&format!("{dashboard}/products/new"));
-    page.wait(
-        "the form",
-        "!!document.querySelector('#sku') && document.readyState == 'complete'",
-    );
+    page.wait_for("#sku");
     submit(
         &mut page,
         &[
@@ -189,25 +164,16 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         ],
         "main form .primary",
     );
-    page.wait(
-        "the draft",
-        "!!document.querySelector('#drop') && document.readyState == 'complete'",
-    );
+    page.wait_for("#drop");
     add_image(&mut page);
     page.wait("the page", "document.readyState == 'complete'");
     submit(&mut page, &[], "[name=state][value=published]");
     page.run("document.querySelector('#product').requestSubmit()");
-    page.wait(
-        "the publication",
-        "document.querySelector('.head .badge')?.innerText == 'Published' && document.readyState == 'complete'",
-    );
+    page.wait_loaded("document.querySelector('.head .badge')?.innerText == 'Published'");
     check(&mut page);
     screenshots::take(&mut page, "products");
     page.visit(&format!("{dashboard}/stock"));
-    page.wait(
-        "the stock",
-        "!!document.querySelector('#units') && document.readyState == 'complete'",
-    );
+    page.wait_for("#units");
     submit(
         &mut page,
         &[("#sku", "LADDER"), ("#location", "eu-1"), ("#units", "5")],
@@ -222,7 +188,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "document.body.innerText.includes('Tall Ladder') || (setTimeout(() => location.reload(), 300), false)",
     );
     page.visit(&format!("{shop}/products/tall-ladder"));
-    page.wait("the product", "!!document.querySelector('.buy button:not([disabled])') && document.readyState == 'complete'");
+    page.wait_for(".buy button:not([disabled])");
     page.run("document.querySelector('.buy [name=quantity]') && (document.querySelector('.buy [name=quantity]').value = 2)");
     submit(&mut page, &[], ".buy button");
     page.wait(
@@ -230,10 +196,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "document.cookie.includes('items=') || location.pathname == '/cart'",
     );
     page.visit(&format!("{shop}/checkout"));
-    page.wait(
-        "the checkout",
-        "!!document.querySelector('#sum .button') && document.readyState == 'complete'",
-    );
+    page.wait_for("#sum .button");
     let typed = [
         ("[name=contact]", "ada@example.com"),
         ("[name=name]", "Ada Moreno"),
@@ -251,18 +214,12 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
         "/Postal[^]*City/.test(document.querySelector('#address').innerText)",
     );
     submit(&mut page, &[], "#sum .button");
-    page.wait(
-        "the order",
-        "location.pathname.includes('/orders/') && document.readyState == 'complete'",
-    );
+    page.wait_loaded("location.pathname.includes('/orders/')");
     let order = page.run("location.pathname");
     let order = format!("{dashboard}{}", order.as_str().unwrap());
 
     page.visit(&order);
-    page.wait(
-        "the order in the dashboard",
-        "!!document.querySelector('#tracking') && document.readyState == 'complete'",
-    );
+    page.wait_for("#tracking");
     check(&mut page);
     screenshots::take(&mut page, "orders");
     submit(
@@ -283,10 +240,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     page.wait("the preview", "!!document.querySelector('#refund .sums')");
     submit(&mut page, &[], "#refund [name=_confirmed]");
     end_the_delay(&mut page);
-    page.wait(
-        "the refund",
-        "document.readyState == 'complete' && document.body.innerText.includes('received the return of 1 × Tall Ladder')",
-    );
+    page.wait_loaded("document.body.innerText.includes('received the return of 1 × Tall Ladder')");
     check(&mut page);
     screenshots::take(&mut page, "refunds");
     print_packing_slips(&mut page, &dashboard);
@@ -294,10 +248,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     see_regions_and_the_last_drill(&mut page, &dashboard);
 
     page.visit(&format!("{dashboard}/settings/messages?open=order-shipped"));
-    page.wait(
-        "the texts",
-        "!!document.querySelector('#order-shipped-lead') && document.readyState == 'complete'",
-    );
+    page.wait_for("#order-shipped-lead");
     submit(
         &mut page,
         &[("#order-shipped-lead", "Hello,\n{ $nummer }")],
@@ -317,24 +268,15 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
 
     sign_in_with_chromium(&mut page, &running, "ada@example.com").await;
     page.visit(&format!("{dashboard}/customers"));
-    page.wait(
-        "the customer",
-        "!!document.querySelector('main .list tbody a') && document.readyState == 'complete'",
-    );
+    page.wait_for("main .list tbody a");
     submit(&mut page, &[], "main .list tbody a");
-    page.wait(
-        "the link to the data",
-        "!!document.querySelector('#export') && document.readyState == 'complete'",
-    );
+    page.wait_for("#export");
     let data = "fetch(document.querySelector('#export').href).then((answer) => answer.text())
         .then((data) => ['ada@example.com', 'LADDER', '1 Main St', 'order-shipped'].every((part) => data.includes(part)))";
     page.wait("the complete data", data);
 
     page.visit(&format!("{dashboard}/settings/staff"));
-    page.wait(
-        "the staff",
-        "!!document.querySelector('#email') && document.readyState == 'complete'",
-    );
+    page.wait_for("#email");
     submit(
         &mut page,
         &[
@@ -348,10 +290,7 @@ async fn a_merchant_adds_a_product_sells_it_ships_it_and_takes_back_half() {
     let link = page.run("document.querySelector('#secret').innerText");
     accept(&mut page, link.as_str().unwrap());
     page.visit(&order);
-    page.wait(
-        "the packer's order",
-        "document.querySelector('.name')?.innerText == 'Pat' && document.readyState == 'complete'",
-    );
+    page.wait_loaded("document.querySelector('.name')?.innerText == 'Pat'");
     let seen = page.run("document.documentElement.outerHTML");
     let seen = seen.as_str().unwrap();
     assert!(

@@ -97,18 +97,11 @@ impl Merchant {
         assert_eq!(self.page.run(&set), value);
     }
 
-    fn enter(&mut self) {
-        for kind in ["keyDown", "keyUp"] {
-            let event = json!({"type": kind, "key": "Enter", "code": "Enter", "windowsVirtualKeyCode": 13, "text": "\r"});
-            self.page.send("Input.dispatchKeyEvent", event);
-        }
-    }
-
     /// Opens the only order that fits what a customer says.
     fn find(&mut self, said: &str) {
         self.fill("#find", said);
         self.page.run("window.isOld = true");
-        self.enter();
+        self.page.press("Enter", 13);
         self.next_page();
         let found = "document.querySelectorAll('main .list a[href^=\"/orders/\"]').length";
         assert_eq!(self.page.run(found), 1, "{said}");
@@ -195,7 +188,7 @@ fn pack(merchant: &mut Merchant) {
     merchant.follow("[formaction='/orders/tracking']");
     for nth in 0..ORDERS {
         merchant.write(&format!("JD{nth:02}"));
-        merchant.enter();
+        merchant.page.press("Enter", 13);
     }
     merchant.follow("main .primary");
     merchant.sees("[data-work]", "Shipment of 30 orders");
@@ -319,10 +312,7 @@ async fn a_monday_with_thirty_orders_needs_few_clicks() {
         page: Page::open(),
         effort: Effort::default(),
     };
-    let screen = json!({"width": 1440, "height": 900, "deviceScaleFactor": 1, "mobile": false});
-    merchant
-        .page
-        .send("Emulation.setDeviceMetricsOverride", screen);
+    merchant.page.resize(1440, 900);
     merchant.page.visit(&owner_link(&running, &dashboard));
     merchant.follow("[data-secret]");
     merchant.needed("sign in", 1, 0);

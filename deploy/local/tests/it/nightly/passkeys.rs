@@ -87,11 +87,7 @@ async fn the_first_owner_opens_the_link_and_invites_a_packer() {
     let mut page = Page::open();
     let accept = |page: &mut Page, link: &str, role: &str| {
         page.visit(link);
-        page.wait(
-            "the button",
-            "document.readyState == 'complete' && !!document.querySelector('[data-secret]')",
-        );
-        page.run("document.querySelector('[data-secret]').click()");
+        page.click("[data-secret]");
         page.wait(
             "the dashboard",
             &format!("location.pathname == '/' && document.body.textContent.includes('{role}')"),
@@ -108,15 +104,9 @@ async fn the_first_owner_opens_the_link_and_invites_a_packer() {
         "http://{}",
         running.topology().http_of(ProcessKind::Edge)[0]
     ));
-    page.wait(
-        "the other site",
-        "location.hostname == '127.0.0.1' && document.readyState == 'complete'",
-    );
+    page.wait_loaded("location.hostname == '127.0.0.1'");
     page.run(&format!("location.assign('{dashboard}/orders')"));
-    page.wait(
-        "the page that the other site links",
-        "location.pathname == '/orders' && document.readyState == 'complete'",
-    );
+    page.wait_for_path("/orders");
 
     let ask = |method: &str, path: &str, body: &Value| {
         let body = if body.is_null() {

@@ -18,14 +18,6 @@ const TYPED: [(&str, &str); 5] = [
     ("city", "Berlin"),
 ];
 
-fn press(page: &mut Page, key: &str, code: u32) {
-    let text = if key == "Enter" { "\r" } else { "" };
-    for kind in ["keyDown", "keyUp"] {
-        let event = json!({"type": kind, "key": key, "code": key, "windowsVirtualKeyCode": code, "text": text});
-        page.send("Input.dispatchKeyEvent", event);
-    }
-}
-
 /// Presses Tab until the focus is on an element.
 fn tab_to(page: &mut Page, selector: &str) {
     for _ in 0..150 {
@@ -34,7 +26,7 @@ fn tab_to(page: &mut Page, selector: &str) {
             assert_eq!(ring, true, "{selector} has no focus ring");
             return;
         }
-        press(page, "Tab", 9);
+        page.press("Tab", 9);
     }
     panic!(
         "Tab does not lead to {selector} on {}",
@@ -74,35 +66,29 @@ async fn a_shopper_buys_with_the_keyboard_and_every_page_is_accessible() {
         "/nothing",
     ] {
         page.visit(&format!("{shop}{path}"));
-        page.wait("the page", &format!("location.pathname + location.search == {path:?} && document.readyState == 'complete'"));
+        page.wait_loaded(&format!("location.pathname + location.search == {path:?}"));
         check(&mut page);
     }
     page.visit(&format!("{shop}/products/calm-keyboard"));
     page.wait("the product", "!!document.querySelector('.buy button')");
     check(&mut page);
     tab_to(&mut page, ".buy button");
-    press(&mut page, "Enter", 13);
+    page.press("Enter", 13);
     page.wait(
         "the cart at the side",
         "!!document.querySelector('dialog[open]')",
     );
     check(&mut page);
     page.visit(&format!("{shop}/cart"));
-    page.wait(
-        "the cart",
-        "location.pathname == '/cart' && document.readyState == 'complete'",
-    );
+    page.wait_for_path("/cart");
     assert_eq!(
         page.run("document.querySelector('.count').innerText.trim().split(/\\s/)[0]"),
         "1"
     );
     check(&mut page);
     tab_to(&mut page, "main a[href='/checkout']");
-    press(&mut page, "Enter", 13);
-    page.wait(
-        "the checkout",
-        "location.pathname == '/checkout' && document.readyState == 'complete'",
-    );
+    page.press("Enter", 13);
+    page.wait_for_path("/checkout");
     check(&mut page);
     tab_to(&mut page, "[name=contact]");
     insert(&mut page, TYPED[0].1);
@@ -124,7 +110,7 @@ async fn a_shopper_buys_with_the_keyboard_and_every_page_is_accessible() {
         insert(&mut page, text);
     }
     tab_to(&mut page, "#sum .button");
-    press(&mut page, "Enter", 13);
+    page.press("Enter", 13);
     is_bought(&mut page);
     check(&mut page);
 }
@@ -177,15 +163,9 @@ async fn a_shopper_buys_on_a_phone_without_javascript() {
         "the page is wider than the phone"
     );
     tap(&mut page, ".buy button");
-    page.wait(
-        "the cart",
-        "location.pathname == '/de/cart' && document.readyState == 'complete'",
-    );
+    page.wait_for_path("/de/cart");
     tap(&mut page, "main a[href='/de/checkout']");
-    page.wait(
-        "the checkout",
-        "location.pathname == '/de/checkout' && document.readyState == 'complete'",
-    );
+    page.wait_for_path("/de/checkout");
     for (name, text) in TYPED {
         tap(&mut page, &format!("[name={name}]"));
         insert(&mut page, text);

@@ -26,8 +26,7 @@ impl Browser {
 
     /// Waits for a loaded page on which the condition holds. No page may show the demo.
     fn see(&mut self, condition: &str) {
-        let loaded = format!("document.readyState == 'complete' && !!({condition})");
-        self.page.wait(condition, &loaded);
+        self.page.wait_loaded(condition);
         let html = self.page.run("document.documentElement.outerHTML");
         assert_own(html.as_str().unwrap_or_default());
     }

@@ -154,8 +154,7 @@ async fn a_sign_in_and_the_back_button_change_no_order() {
 
     shopper.change_cart("add", "Blue", 1).await;
     shopper.screen.page.run("history.back()");
-    let is_back = "location.pathname == '/checkout' && document.readyState == 'complete'";
-    shopper.screen.page.wait("the checkout", is_back);
+    shopper.screen.page.wait_for_path("/checkout");
     // The browser loads the page again, or restores it together with its form.
     let is_restored = shopper.form() == form;
     assert_eq!(shopper.colors(), if is_restored { "Red" } else { "Blue" });
