@@ -2,6 +2,7 @@
 
 use axum::{Json, Router, routing::get};
 use serde_json::{Value, json};
+use test_support::serve_mock;
 
 use super::running::Running;
 
@@ -9,9 +10,7 @@ use super::running::Running;
 async fn name_of_a_new_passkey(name: &'static str) -> Value {
     let brand = get(move || async move { Json(json!({"name": name})) });
     let catalog = Router::new().route(catalog_api::paths::BRAND, brand);
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(async move { axum::serve(listener, catalog).await });
+    let address = serve_mock(catalog).await;
     let running = Running::start_with(&["--catalog", &address, "--shop-name", "First"]).await;
     let (link, _) = running.tool(&["create-owner"]);
     let (_, secret) = link.trim().split_once("secret=").unwrap();

@@ -1,54 +1,8 @@
 //! Jobs follow PostgreSQL's primary.
 
-use std::{
-    future::ready,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering::Relaxed},
-    },
-};
-
-use axum::{Json, Router, routing::get};
-use serde_json::json;
-use storefront_failover::REPORT_PATH;
-use test_support::until;
-use tokio::net::TcpListener;
+use test_support::{Reporter, until};
 
 use super::running::Running;
-
-/// An `orders` that only reports its round trip to the primary.
-struct Reporter {
-    address: String,
-    round_trip_ms: Arc<AtomicU64>,
-    probes: Arc<AtomicU64>,
-}
-
-impl Reporter {
-    async fn start(region: &'static str, round_trip_ms: u64) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let reporter = Self {
-            address: listener.local_addr().unwrap().to_string(),
-            round_trip_ms: Arc::new(round_trip_ms.into()),
-            probes: Arc::default(),
-        };
-        let round_trip_ms = reporter.round_trip_ms.clone();
-        let probes = reporter.probes.clone();
-        let report = move || {
-            probes.fetch_add(1, Relaxed);
-            let database = json!({"round_trip_us": round_trip_ms.load(Relaxed) * 1_000});
-            ready(Json(json!({"region": region, "database": database})))
-        };
-        let app = Router::new().route(REPORT_PATH, get(report));
-        tokio::spawn(async move { axum::serve(listener, app).await });
-        reporter
-    }
-
-    /// Each instance probes once a second.
-    async fn is_probed(&self, times: u64) {
-        let wanted = self.probes.load(Relaxed) + times;
-        until("the probes", async || self.probes.load(Relaxed) >= wanted).await;
-    }
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn erasures_run_beside_the_primary() {
@@ -68,7 +22,7 @@ async fn erasures_run_beside_the_primary() {
     ap.is_probed(8).await;
     assert_eq!(tasks().await, 1, "a far instance took the task");
 
-    ap.round_trip_ms.store(300, Relaxed);
-    us.round_trip_ms.store(1, Relaxed);
+    ap.set_round_trip_ms(300);
+    us.set_round_trip_ms(1);
     until("the erasure", async || tasks().await == 0).await;
 }

@@ -4,7 +4,7 @@ use std::collections::HashMap;
 
 use axum::{Json, Router, extract::Query, routing::get};
 use serde_json::{Value, json};
-use test_support::Staff;
+use test_support::{Staff, serve_mock};
 use uuid::Uuid;
 
 use super::{
@@ -32,9 +32,7 @@ async fn start() -> Running {
         ))
     };
     let catalog = Router::new().route(catalog_api::paths::SELLER_HOLDS, get(holds));
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(async move { axum::serve(listener, catalog).await });
+    let address = serve_mock(catalog).await;
     Running::start_with(&["--catalog", &address]).await
 }
 

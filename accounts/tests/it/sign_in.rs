@@ -10,8 +10,7 @@ use axum::{
 };
 use reqwest::Method;
 use serde_json::{Value, json};
-use test_support::{Client, address, until};
-use tokio::net::TcpListener;
+use test_support::{Client, address, serve_mock, until};
 
 use super::running::Running;
 
@@ -294,10 +293,7 @@ pub(crate) async fn orders() -> String {
             "/internal/v1/customer-data/{id}",
             get(async move || Json(data)),
         );
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(async move { axum::serve(listener, app).await });
-    address
+    serve_mock(app).await
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -422,9 +418,7 @@ async fn facebook_gets_the_secret_of_the_shop_in_the_body() {
     let app = Router::new()
         .route("/token", post(token))
         .route("/keys", get(async || Json(json!({"keys": []}))));
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let base = format!("http://{}", listener.local_addr().unwrap());
-    tokio::spawn(async move { axum::serve(listener, app).await });
+    let base = format!("http://{}", serve_mock(app).await);
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("providers.json");
     let [authorization, token, keys] =

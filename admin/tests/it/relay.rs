@@ -8,8 +8,7 @@ use std::sync::{
 use axum::{Json, Router};
 use serde_json::json;
 use storefront_failover::REPORT_PATH;
-use test_support::{Proxy, until};
-use tokio::net::TcpListener;
+use test_support::{Proxy, serve_mock, until};
 
 use crate::shop::Shop;
 
@@ -40,10 +39,8 @@ async fn dashboards() -> (Shop, Shop, Arc<Link>) {
         counted.crossings.fetch_add(1, SeqCst);
         !counted.drops.swap(false, SeqCst)
     });
-    let port = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let orders = port.local_addr().unwrap().to_string();
     let of_ap = Router::new().fallback(|| async { Json(report("ap", 220_000)) });
-    tokio::spawn(async move { axum::serve(port, of_ap).await });
+    let orders = serve_mock(of_ap).await;
     let probe = format!("GET {REPORT_PATH}");
     let flags = [
         "--region",

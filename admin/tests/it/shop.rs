@@ -9,8 +9,7 @@ use http::Method;
 use serde_json::{Value, json};
 use storefront_service::Listeners;
 use storefront_token::Permission;
-use test_support::{Client, Reply};
-use tokio::net::TcpListener;
+use test_support::{Client, Reply, serve_mock};
 use tokio_util::sync::{CancellationToken, DropGuard};
 
 use crate::{
@@ -40,12 +39,10 @@ impl Shop {
         }
         let services = Arc::new(Mutex::new(services));
         test_support::skip_contract_checks();
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let peers = listener.local_addr().unwrap().to_string();
         let app = Router::new()
             .fallback(answer)
             .with_state(Arc::clone(&services));
-        tokio::spawn(async move { axum::serve(listener, app).await });
+        let peers = serve_mock(app).await;
         let names = ["accounts", "orders", "catalog", "edges", "notifications"];
         let arguments = names
             .iter()

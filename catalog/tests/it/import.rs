@@ -11,7 +11,7 @@ use std::{
 use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_support::{Request, Staff, eventually, until};
+use test_support::{Request, Staff, eventually, serve_mock, until};
 
 use super::setup::{Database, Server, colleague_token, fixture, report, upload};
 
@@ -435,9 +435,7 @@ async fn old_shop() -> (String, Arc<AtomicUsize>) {
         std::future::ready(request)
     });
     let app = app.layer(count);
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap();
-    tokio::spawn(async move { axum::serve(listener, app).await });
+    let address = serve_mock(app).await;
     (format!("http://{address}"), requests)
 }
 

@@ -6,8 +6,7 @@ use notifications_api::{CodeRequest, NotificationsClient, Recipient};
 use serde_json::json;
 use storefront_service::background_context;
 use storefront_token::Permission;
-use test_support::{ServiceProcess, eventually};
-use tokio::net::TcpListener;
+use test_support::{ServiceProcess, eventually, serve_mock};
 
 use super::running::Running;
 
@@ -32,9 +31,7 @@ async fn an_email_has_the_brand_from_the_dashboard() {
     let brand = json!({"name": NAME, "color": "#a03020", "logo": "/images/bean.png"});
     let brand = get(move || async move { Json(brand) });
     let catalog = Router::new().route(catalog_api::paths::BRAND, brand);
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(async move { axum::serve(listener, catalog).await });
+    let address = serve_mock(catalog).await;
 
     let running = Running::start().await;
     let flags = ["--catalog", &address, "--shop-name", "First"];

@@ -1,54 +1,9 @@
 //! Jobs follow PostgreSQL's primary.
 
-use std::{
-    future::ready,
-    sync::{
-        Arc,
-        atomic::{AtomicU64, Ordering::Relaxed},
-    },
-};
-
-use axum::{Json, Router, routing::get};
 use serde_json::json;
-use storefront_failover::REPORT_PATH;
-use test_support::{Client, until};
-use tokio::net::TcpListener;
+use test_support::{Client, Reporter};
 
 use super::running::{Running, email};
-
-/// An `orders` that only reports its round trip to the primary.
-struct Reporter {
-    address: String,
-    round_trip_ms: Arc<AtomicU64>,
-    probes: Arc<AtomicU64>,
-}
-
-impl Reporter {
-    async fn start(region: &'static str, round_trip_ms: u64) -> Self {
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let reporter = Self {
-            address: listener.local_addr().unwrap().to_string(),
-            round_trip_ms: Arc::new(round_trip_ms.into()),
-            probes: Arc::default(),
-        };
-        let round_trip_ms = reporter.round_trip_ms.clone();
-        let probes = reporter.probes.clone();
-        let report = move || {
-            probes.fetch_add(1, Relaxed);
-            let database = json!({"round_trip_us": round_trip_ms.load(Relaxed) * 1_000});
-            ready(Json(json!({"region": region, "database": database})))
-        };
-        let app = Router::new().route(REPORT_PATH, get(report));
-        tokio::spawn(async move { axum::serve(listener, app).await });
-        reporter
-    }
-
-    /// Each instance probes once a second.
-    async fn is_probed(&self, times: u64) {
-        let wanted = self.probes.load(Relaxed) + times;
-        until("the probes", async || self.probes.load(Relaxed) >= wanted).await;
-    }
-}
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_far_instance_sends_codes_and_overdue_messages_and_resumes_beside_the_primary() {
@@ -81,7 +36,7 @@ async fn a_far_instance_sends_codes_and_overdue_messages_and_resumes_beside_the_
     ap.is_probed(4).await;
     assert!(running.received("late@example.org").await.is_empty());
 
-    eu.round_trip_ms.store(300, Relaxed);
-    ap.round_trip_ms.store(1, Relaxed);
+    eu.set_round_trip_ms(300);
+    ap.set_round_trip_ms(1);
     running.first("late@example.org").await;
 }

@@ -7,8 +7,7 @@ use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD as BASE64};
 use http::{HeaderMap, StatusCode, header};
 use ring::signature::{ECDSA_P256_SHA256_FIXED, UnparsedPublicKey};
 use serde_json::{Value, json};
-use test_support::{eventually, until};
-use tokio::net::TcpListener;
+use test_support::{eventually, serve_mock, until};
 use web_push_native::{
     Auth, decrypt,
     p256::{SecretKey, elliptic_curve::sec1::ToSec1Point},
@@ -31,12 +30,10 @@ async fn a_browser_gets_an_encrypted_and_signed_message_once() {
     let running = Running::start().await;
     let _service = running.notifications("eu").await;
     let received = Received::default();
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let origin = format!("http://{}", listener.local_addr().unwrap());
     let app = Router::new()
         .route("/send/{id}", post(receive))
         .with_state(received.clone());
-    tokio::spawn(async move { axum::serve(listener, app).await });
+    let origin = format!("http://{}", serve_mock(app).await);
 
     let key = SecretKey::from_slice(&[7; 32]).unwrap();
     let auth = [9; 16];

@@ -10,7 +10,7 @@ use axum::{Router, extract::State};
 use http::{HeaderMap, StatusCode};
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_support::until;
+use test_support::{serve_mock, until};
 use tokio::{net::TcpListener, time::sleep};
 
 use super::running::{Running, email};
@@ -58,10 +58,8 @@ async fn two_instances_send_many_events_at_once_and_those_of_an_order_in_sequenc
     let service = running.notifications_with("eu", &flags).await;
     let _us = running.notifications_with("us", &flags).await;
     let receiver = Arc::new(Mutex::new(Receiver::default()));
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
     let app = Router::new().fallback(receive).with_state(receiver.clone());
-    tokio::spawn(async move { axum::serve(listener, app).await });
+    let url = format!("http://{}", serve_mock(app).await);
     let staff = running.staff(&service, Permission::Webhooks);
     staff.post("webhooks", json!({"url": url})).await;
 

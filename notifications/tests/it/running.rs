@@ -28,7 +28,8 @@ use storefront_service::{
 };
 use storefront_token::{Permission, testing::TestKeys};
 use test_support::{
-    Client, ServiceProcess, Staff, TestRedis, database_from_template, eventually, free_address, saw,
+    Client, ServiceProcess, Staff, TestRedis, database_from_template, eventually, free_address,
+    saw, serve_mock,
 };
 use tokio::net::TcpListener;
 use tokio_util::sync::CancellationToken;
@@ -204,8 +205,6 @@ impl Running {
         let folder = tempfile::tempdir().unwrap();
         let redis = TestRedis::start(folder.path());
         let orders = Orders::default();
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let orders_address = listener.local_addr().unwrap().to_string();
         let outbox = Outbox::default();
         let requests_for_orders = Arc::new(AtomicUsize::new(0));
         let requests = requests_for_orders.clone();
@@ -244,7 +243,7 @@ impl Running {
             .route("/internal/v1/stock", post(stock))
             .route("/internal/v1/contract-texts/{language}", get(texts))
             .with_state(orders.clone());
-        tokio::spawn(async move { axum::serve(listener, app).await });
+        let orders_address = serve_mock(app).await;
         let mailbox_http = free_address();
         let running = Self {
             database_url,

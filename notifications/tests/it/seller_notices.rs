@@ -2,7 +2,7 @@
 
 use axum::{Json, Router, routing::get};
 use serde_json::json;
-use tokio::net::TcpListener;
+use test_support::serve_mock;
 use uuid::Uuid;
 
 use super::running::Running;
@@ -15,9 +15,7 @@ async fn a_closed_seller_gets_the_reason_and_the_last_day_once() {
     let notice = json!({"seller": "oilmill", "name": "Ölmühle", "email": "mill@example.org", "language": "de", "decision": decision});
     let notices = get(move || async move { Json([notice.clone(), notice]) });
     let catalog = Router::new().route(catalog_api::paths::SELLER_NOTICES, notices);
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
-    tokio::spawn(async move { axum::serve(listener, catalog).await });
+    let address = serve_mock(catalog).await;
 
     let running = Running::start().await;
     let _service = running

@@ -10,8 +10,7 @@ use http::{HeaderMap, StatusCode, Uri};
 use ring::hmac;
 use serde_json::{Value, json};
 use storefront_token::Permission;
-use test_support::{Staff, eventually, until};
-use tokio::net::TcpListener;
+use test_support::{Staff, eventually, serve_mock, until};
 
 use super::running::Running;
 
@@ -53,10 +52,8 @@ fn sent_to(requests: &Requests, path: &str) -> Vec<(HeaderMap, Bytes)> {
 /// Returns the receiver's origin, and the requests that it gets.
 async fn start_receiver() -> (String, Requests) {
     let requests = Requests::default();
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let origin = format!("http://{}", listener.local_addr().unwrap());
     let app = Router::new().fallback(receive).with_state(requests.clone());
-    tokio::spawn(async move { axum::serve(listener, app).await });
+    let origin = format!("http://{}", serve_mock(app).await);
     (origin, requests)
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use reqwest::Method;
 use serde_json::json;
-use test_support::{Client, ServiceProcess, eventually};
+use test_support::{Client, ServiceProcess, eventually, serve_mock};
 
 use super::{
     paying::{
@@ -140,8 +140,6 @@ pub(crate) async fn shop_with_webhooks() -> (Shop, tokio::sync::mpsc::Receiver<(
     let running = Running::start().await;
     running.receive("LAMP", "eu-1", 5).await;
     let (hooks, heard) = tokio::sync::mpsc::channel::<(String, String)>(100);
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let receiver = format!("http://{}/hook", listener.local_addr().unwrap());
     let take = async move |headers: axum::http::HeaderMap, body: String| {
         hooks
             .send((
@@ -151,13 +149,10 @@ pub(crate) async fn shop_with_webhooks() -> (Shop, tokio::sync::mpsc::Receiver<(
             .await
             .unwrap();
     };
-    tokio::spawn(async move {
-        axum::serve(
-            listener,
-            axum::Router::new().route("/hook", axum::routing::post(take)),
-        )
-        .await
-    });
+    let receiver = format!(
+        "http://{}/hook",
+        serve_mock(axum::Router::new().route("/hook", axum::routing::post(take))).await
+    );
     let sandbox = Sandbox::start(&[receiver]).await;
     (Shop::of(running, sandbox), heard)
 }

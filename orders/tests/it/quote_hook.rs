@@ -10,8 +10,7 @@ use serde_json::{Value, json};
 use storefront_failover::REPORT_PATH;
 use storefront_service::batch::{BATCH_PATH, Batch, Call};
 use storefront_token::Permission;
-use test_support::{Client, ServiceProcess, Shopper, eventually, until};
-use tokio::net::TcpListener;
+use test_support::{Client, ServiceProcess, Shopper, eventually, serve_mock, until};
 
 use super::{
     outage::stop,
@@ -69,10 +68,11 @@ async fn respond(
 impl Hook {
     async fn of(orders: &ServiceProcess) -> Self {
         let hook = Self::default();
-        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-        let url = format!("http://{}/", listener.local_addr().unwrap());
         let routes = Router::new().route("/", post(respond));
-        tokio::spawn(axum::serve(listener, routes.with_state(hook.clone())).into_future());
+        let url = format!(
+            "http://{}/",
+            serve_mock(routes.with_state(hook.clone())).await
+        );
         set(orders, json!({"url": url, "timeout_ms": 5_000})).await;
         hook
     }

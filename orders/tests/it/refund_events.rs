@@ -7,8 +7,8 @@ use std::{
 
 use axum::{Router, body::Bytes};
 use http::{HeaderMap, Method, Uri};
-use test_support::{Client, until};
-use tokio::{net::TcpListener, sync::oneshot, time::timeout};
+use test_support::{Client, serve_mock, until};
+use tokio::{sync::oneshot, time::timeout};
 
 use super::{
     payments::shop_with_webhooks,
@@ -21,8 +21,6 @@ type Gate = Arc<Mutex<Option<oneshot::Receiver<()>>>>;
 
 /// Returns the URL of a relay to the provider.
 async fn relay(provider: String, gate: Gate) -> String {
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let url = format!("http://{}", listener.local_addr().unwrap());
     let client = reqwest::Client::builder().no_proxy().build().unwrap();
     let forward = async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
         let request = client.request(method, format!("{provider}{uri}"));
@@ -39,8 +37,10 @@ async fn relay(provider: String, gate: Gate) -> String {
         }
         (status, headers, body)
     };
-    tokio::spawn(axum::serve(listener, Router::new().fallback(forward)).into_future());
-    url
+    format!(
+        "http://{}",
+        serve_mock(Router::new().fallback(forward)).await
+    )
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -10,7 +10,6 @@ use std::{
 
 use axum::{
     Router,
-    body::Body,
     extract::State,
     http::{StatusCode, header},
     response::{IntoResponse, Response},
@@ -18,9 +17,8 @@ use axum::{
 };
 use http::Method;
 use test_support::until;
-use tokio_stream::StreamExt;
 
-use crate::scripted::{Edge, is_hit, is_stale_after_error, serve, soon};
+use crate::scripted::{Edge, feed_of, is_hit, is_stale_after_error, serve, soon};
 
 /// A catalog that counts its requests. A test can make it fail or send purges.
 #[derive(Clone)]
@@ -67,12 +65,8 @@ async fn personal() -> impl IntoResponse {
     )
 }
 
-async fn changes(State(catalog): State<Scripted>) -> Body {
-    let reset =
-        tokio_stream::once("{\"type\":\"reset\",\"epoch\":\"e\",\"sequence\":0}\n".to_owned());
-    let more = tokio_stream::wrappers::BroadcastStream::new(catalog.changes.subscribe())
-        .filter_map(Result::ok);
-    Body::from_stream(reset.chain(more).map(Ok::<_, std::convert::Infallible>))
+async fn changes(State(catalog): State<Scripted>) -> Response {
+    feed_of(&catalog.changes)
 }
 
 async fn start() -> (Edge, Scripted) {

@@ -1,6 +1,7 @@
 //! An edge in front of scripted services, which record their requests.
 
 use std::{
+    convert::Infallible,
     future::Future,
     ops::Deref,
     pin::Pin,
@@ -21,7 +22,8 @@ use storefront_edge::{Config, run};
 use storefront_failover::{REPORT_PATH, Report};
 use storefront_service::Listeners;
 use test_support::{Client, Reply, eventually_within, until};
-use tokio::task::JoinHandle;
+use tokio::{sync::broadcast, task::JoinHandle};
+use tokio_stream::{Stream, StreamExt, wrappers::BroadcastStream};
 use tokio_util::sync::CancellationToken;
 
 use crate::sessions;
@@ -131,14 +133,21 @@ pub(crate) fn plain(status: u16, body: &'static str) -> Response {
     (StatusCode::from_u16(status).unwrap(), body).into_response()
 }
 
-/// The catalog's feed of changes, which stays open without any change.
-fn feed() -> Response {
+/// The catalog's feed of changes: a reset, and then these lines.
+fn feed_with(lines: impl Stream<Item = String> + Send + 'static) -> Response {
     let reset = "{\"type\":\"reset\",\"epoch\":\"e\",\"sequence\":0}\n".to_owned();
-    let lines = tokio_stream::StreamExt::chain(
-        tokio_stream::once(Ok::<_, std::convert::Infallible>(reset)),
-        tokio_stream::pending(),
-    );
-    Body::from_stream(lines).into_response()
+    let lines = tokio_stream::once(reset).chain(lines);
+    Body::from_stream(lines.map(Ok::<_, Infallible>)).into_response()
+}
+
+/// A feed that stays open without any change.
+pub(crate) fn feed() -> Response {
+    feed_with(tokio_stream::pending())
+}
+
+/// A feed with the lines that the test sends from now on.
+pub(crate) fn feed_of(changes: &broadcast::Sender<String>) -> Response {
+    feed_with(BroadcastStream::new(changes.subscribe()).filter_map(Result::ok))
 }
 
 /// A catalog with a feed of changes. The script answers all other requests.
@@ -162,11 +171,8 @@ where
 
 /// Serves a mock until the test ends, and returns its `HOST:PORT`.
 pub(crate) async fn serve(routes: Router) -> String {
-    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let address = listener.local_addr().unwrap().to_string();
     test_support::skip_contract_checks();
-    tokio::spawn(async move { axum::serve(listener, routes).await });
-    address
+    test_support::serve_mock(routes).await
 }
 
 /// A running edge of region `eu`, and a client of it that keeps no cookies.

@@ -20,7 +20,7 @@ use std::{
 
 use axum::{
     Router,
-    body::{Body, Bytes},
+    body::Bytes,
     extract::{Path, State},
     http::HeaderMap,
     response::IntoResponse,
@@ -38,7 +38,7 @@ use tokio::{
 };
 use tokio_util::sync::CancellationToken;
 
-use crate::scripted::until_ready;
+use crate::scripted::{feed, until_ready};
 
 /// Time limit for a read from a socket.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(30);
@@ -78,17 +78,9 @@ impl Origin {
                 storefront_token::bearer(&headers)
             )
         };
-        let changes = async || {
-            let reset = tokio_stream::once("{\"type\":\"reset\",\"epoch\":\"e\",\"sequence\":0}\n");
-            let open = tokio_stream::StreamExt::chain(reset, tokio_stream::pending());
-            Body::from_stream(tokio_stream::StreamExt::map(
-                open,
-                Ok::<_, std::convert::Infallible>,
-            ))
-        };
         let routes = Router::new()
             .route("/v1/products/{handle}", get(product))
-            .route("/v1/changes", get(changes))
+            .route("/v1/changes", get(async || feed()))
             .route("/v1/orders/held", get(held))
             .fallback(any(took))
             .with_state(origin.clone());

@@ -11,7 +11,6 @@ use std::{
 
 use axum::{
     Json, Router,
-    body::Body,
     extract::{Path, Query, State},
     http::{HeaderName, StatusCode, header},
     response::{IntoResponse, Response},
@@ -21,10 +20,9 @@ use clap::Parser;
 use serde_json::{Value, json};
 use storefront_edge::Config;
 use test_support::{Reply, eventually, until};
-use tokio_stream::StreamExt;
 
 use super::{
-    scripted::{Edge, serve},
+    scripted::{Edge, feed_of, serve},
     sessions,
 };
 
@@ -197,12 +195,8 @@ async fn goods(State(catalog): State<Catalog>) -> Response {
     Json(json!({"goods": [good("LAMP-S"), good("LAMP-L")]})).into_response()
 }
 
-async fn changes(State(catalog): State<Catalog>) -> Body {
-    let reset =
-        tokio_stream::once("{\"type\":\"reset\",\"epoch\":\"e\",\"sequence\":0}\n".to_owned());
-    let more = tokio_stream::wrappers::BroadcastStream::new(catalog.changes.subscribe())
-        .filter_map(Result::ok);
-    Body::from_stream(reset.chain(more).map(Ok::<_, std::convert::Infallible>))
+async fn changes(State(catalog): State<Catalog>) -> Response {
+    feed_of(&catalog.changes)
 }
 
 /// An edge that runs until it is dropped.

@@ -4,7 +4,7 @@ use std::sync::{Arc, Mutex};
 
 use axum::{Router, body::Bytes, routing::post};
 use storefront_service::{Instance, TraceArgs, init_logging};
-use tokio::net::TcpListener;
+use test_support::serve_mock;
 
 use super::start;
 
@@ -16,9 +16,7 @@ async fn spans_of_sampled_requests_name_their_caller() {
         "/v1/traces",
         post(async move |body: Bytes| collected.lock().unwrap().extend(body)),
     );
-    let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
-    let otlp_endpoint = Some(format!("http://{}", listener.local_addr().unwrap()));
-    tokio::spawn(axum::serve(listener, collector).into_future());
+    let otlp_endpoint = Some(format!("http://{}", serve_mock(collector).await));
     let instance = Instance {
         service: "shop",
         name: "one",

@@ -5,7 +5,6 @@ use std::{net::SocketAddr, sync::LazyLock};
 
 use axum::{
     Router,
-    body::Body,
     extract::Request,
     http::{HeaderMap, header},
     response::IntoResponse,
@@ -16,7 +15,7 @@ use storefront_edge::Config;
 
 use crate::{
     conformance::{play::exchange, step::Seen},
-    scripted::{Edge, serve},
+    scripted::{Edge, feed, serve},
     sessions,
 };
 
@@ -84,16 +83,6 @@ async fn catalog(request: Request) -> impl IntoResponse {
     )
 }
 
-async fn changes() -> Body {
-    let reset = tokio_stream::once(Ok::<_, std::convert::Infallible>(
-        "{\"type\":\"reset\",\"epoch\":\"e\",\"sequence\":0}\n",
-    ));
-    Body::from_stream(tokio_stream::StreamExt::chain(
-        reset,
-        tokio_stream::pending(),
-    ))
-}
-
 /// The edge in front of both services.
 pub(crate) struct Shop {
     pub(crate) address: SocketAddr,
@@ -105,7 +94,7 @@ impl Shop {
         let orders = serve(Router::new().fallback(orders)).await;
         let catalog = serve(
             Router::new()
-                .route("/v1/changes", get(changes))
+                .route("/v1/changes", get(async || feed()))
                 .fallback(catalog),
         )
         .await;
