@@ -82,10 +82,7 @@ async fn products_of_the_same_orders_are_recommended_together() {
         (handles == ["d", "c"]).then_some(())
     })
     .await;
-    let recommend = std::process::Command::new(env!("CARGO_BIN_EXE_catalog"))
-        .args(["recommend", "--database-url", &database.url])
-        .output();
-    assert!(recommend.unwrap().status.success());
+    database.recommend();
     let handles = |list: &Value| {
         list.as_array()
             .unwrap()

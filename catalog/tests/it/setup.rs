@@ -17,7 +17,7 @@ use storefront_service::Listeners;
 use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::ShopperId;
 use tempfile::TempDir;
-use test_support::{Client, Request, Staff, database_from_template, until};
+use test_support::{Client, Request, Staff, database_from_template, tools::succeed, until};
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
 use uuid::Uuid;
@@ -46,6 +46,11 @@ impl Database {
         let own_id = "update change_counter set database = default";
         sql.execute(own_id).await.unwrap();
         Self { url }
+    }
+
+    pub(crate) fn recommend(&self) {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_catalog"));
+        succeed(command.args(["recommend", "--database-url", &self.url]));
     }
 
     pub(crate) fn import(&self, file: &Path, more: &[&str]) -> Output {

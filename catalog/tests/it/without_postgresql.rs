@@ -68,10 +68,7 @@ async fn sell_together(database: &Database) {
          select ('00000000-0000-0000-0000-00000000000' || nth)::uuid, id, gen_random_uuid(), now()
          from product, generate_series(1, 5) as nth where handle in ('lamp', 'ocean-shirt')";
     sqlx::query(buy).execute(&mut sql).await.unwrap();
-    let recommend = std::process::Command::new(env!("CARGO_BIN_EXE_catalog"))
-        .args(["recommend", "--database-url", &database.url])
-        .output();
-    assert!(recommend.unwrap().status.success());
+    database.recommend();
 }
 
 #[tokio::test]

@@ -149,10 +149,8 @@ pub(crate) async fn shop_with_webhooks() -> (Shop, tokio::sync::mpsc::Receiver<(
             .await
             .unwrap();
     };
-    let receiver = format!(
-        "http://{}/hook",
-        serve_mock(axum::Router::new().route("/hook", axum::routing::post(take))).await
-    );
+    let routes = axum::Router::new().route("/hook", axum::routing::post(take));
+    let receiver = format!("http://{}/hook", serve_mock(routes).await);
     let sandbox = Sandbox::start(&[receiver]).await;
     (Shop::of(running, sandbox), heard)
 }

@@ -69,10 +69,8 @@ impl Hook {
     async fn of(orders: &ServiceProcess) -> Self {
         let hook = Self::default();
         let routes = Router::new().route("/", post(respond));
-        let url = format!(
-            "http://{}/",
-            serve_mock(routes.with_state(hook.clone())).await
-        );
+        let address = serve_mock(routes.with_state(hook.clone())).await;
+        let url = format!("http://{address}/");
         set(orders, json!({"url": url, "timeout_ms": 5_000})).await;
         hook
     }

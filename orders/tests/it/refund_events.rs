@@ -37,10 +37,8 @@ async fn relay(provider: String, gate: Gate) -> String {
         }
         (status, headers, body)
     };
-    format!(
-        "http://{}",
-        serve_mock(Router::new().fallback(forward)).await
-    )
+    let address = serve_mock(Router::new().fallback(forward)).await;
+    format!("http://{address}")
 }
 
 #[tokio::test(flavor = "multi_thread")]

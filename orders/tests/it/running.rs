@@ -15,7 +15,7 @@ use storefront_token::{Claims, Kind, Permission, testing::TestKeys};
 use storefront_types::{CallContext, CommandId, Quantity, ShopperId, Sku};
 use test_support::{
     Client, Proxy, ServiceProcess, Shopper, Staff, TestRedis, Warnings, database_from_template,
-    eventually, free_address, saw, service_command, single_node, until,
+    eventually, free_address, saw, service_command, single_node, tools::succeed, until,
 };
 use time::OffsetDateTime;
 use tokio_util::sync::CancellationToken;
@@ -399,13 +399,8 @@ impl Running {
 
     /// Runs `orders outbox`, and returns its JSON.
     pub(crate) fn outbox(&self, arguments: &[&str]) -> Value {
-        let done = self.outbox_command(arguments).output().unwrap();
-        assert!(
-            done.status.success(),
-            "{}",
-            String::from_utf8_lossy(&done.stderr)
-        );
-        serde_json::from_slice(&done.stdout).unwrap()
+        let done = succeed(&mut self.outbox_command(arguments));
+        serde_json::from_str(&done).unwrap()
     }
 
     /// Returns the events in the region's stream, in order.

@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use serde_json::{Value, json};
-use test_support::{Client, ServiceProcess, TestRedis, eventually, until};
+use test_support::{Client, ServiceProcess, TestRedis, eventually, tools::succeed, until};
 
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, problem},
@@ -52,10 +52,7 @@ async fn forget_provider(running: &Running) {
 fn command(running: &Running, action: &str) -> String {
     let mut orders = Command::new(env!("CARGO_BIN_EXE_orders"));
     orders.args(["payment-provider", action]);
-    let done = orders.env("DATABASE_URL", &running.database_url).output();
-    let done = done.unwrap();
-    assert!(done.status.success(), "{done:?}");
-    String::from_utf8(done.stdout).unwrap()
+    succeed(orders.env("DATABASE_URL", &running.database_url))
 }
 
 #[tokio::test(flavor = "multi_thread")]

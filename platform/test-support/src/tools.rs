@@ -23,8 +23,9 @@ const PIP: Packaged = Packaged {
     package: "python3-pip",
 };
 
-/// Runs a command, and panics with its output unless it succeeds.
-pub fn succeed(command: &mut Command) {
+/// Runs a command, and returns its standard output. Panics with all output unless it succeeds.
+#[track_caller]
+pub fn succeed(command: &mut Command) -> String {
     let output = command.output();
     let output = output.unwrap_or_else(|error| panic!("{command:?}: {error}"));
     assert!(
@@ -33,6 +34,7 @@ pub fn succeed(command: &mut Command) {
         String::from_utf8_lossy(&output.stdout),
         String::from_utf8_lossy(&output.stderr)
     );
+    String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
 fn works(command: &mut Command) -> bool {

@@ -82,7 +82,9 @@ fn the_chart_and_its_images_have_the_version_of_the_programs() {
 }
 
 mod nightly {
-    use super::{CHART, Command, text};
+    use test_support::tools::succeed;
+
+    use super::{CHART, Command};
 
     /// Runs at night, because it downloads 100 MB of tools. The workflow `ci.yml` does the same for
     /// each change.
@@ -92,12 +94,7 @@ mod nightly {
         let line = format!(
             "python3 -m venv {tools} && {tools}/bin/pip install -qr requirements.txt && {tools}/bin/python3 check.py"
         );
-        let checked = Command::new("sh")
-            .args(["-c", &line])
-            .current_dir(CHART)
-            .output()
-            .unwrap();
-        assert!(checked.status.success(), "{}", text(&checked));
+        succeed(Command::new("sh").args(["-c", &line]).current_dir(CHART));
     }
 }
 

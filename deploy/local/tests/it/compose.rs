@@ -11,9 +11,7 @@ use std::{
 
 use serde_json::Value;
 use tempfile::TempDir;
-use test_support::tools::{from_conda, from_pypi};
-
-use super::running::text;
+use test_support::tools::{from_conda, from_pypi, succeed};
 
 const WORKSPACE: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../..");
 
@@ -47,12 +45,6 @@ const SERVICES: [&str; 6] = [
 
 type Variables = BTreeMap<String, String>;
 
-fn output(command: &mut Command) -> String {
-    let output = command.output().unwrap();
-    assert!(output.status.success(), "{command:?}: {}", text(&output));
-    String::from_utf8(output.stdout).unwrap()
-}
-
 fn in_shell(script: &str) -> Command {
     let mut shell = Command::new("/bin/sh");
     shell.args(["-ec", script]).env_clear();
@@ -64,7 +56,7 @@ fn in_shell(script: &str) -> Command {
 fn documented_lines() -> Vec<String> {
     let mut grep = Command::new("grep");
     grep.args(["-rhE", "export COMPOSE_FILE=|compose (-f|--file) "]);
-    let lines = output(grep.args(["docs", "README.md"]).current_dir(WORKSPACE));
+    let lines = succeed(grep.args(["docs", "README.md"]).current_dir(WORKSPACE));
     lines.lines().map(str::to_owned).collect()
 }
 
@@ -72,7 +64,7 @@ fn documented_lines() -> Vec<String> {
 fn files_after(files: &str, line: &str) -> String {
     assert!(line.starts_with("export "), "ignores COMPOSE_FILE: {line}");
     let mut shell = in_shell(&format!("{line}\nprintf %s \"$COMPOSE_FILE\""));
-    output(shell.env("COMPOSE_FILE", files))
+    succeed(shell.env("COMPOSE_FILE", files))
 }
 
 /// The files of an own shop, and those after each documented addition, with one region and three.
@@ -108,7 +100,7 @@ impl Shop {
     fn new(settings: Option<&str>) -> Self {
         let shop = Self(tempfile::tempdir().unwrap());
         let mut copy = in_shell("mkdir deploy; cp \"$WORKSPACE\"/deploy/compose*.yaml deploy");
-        output(copy.env("WORKSPACE", WORKSPACE).current_dir(&shop.0));
+        succeed(copy.env("WORKSPACE", WORKSPACE).current_dir(&shop.0));
         let mut secrets = Command::new(env!("CARGO_BIN_EXE_deploy"));
         secrets.arg("secrets").arg(shop.path("secrets"));
         if let Some(settings) = settings {
@@ -117,7 +109,7 @@ impl Shop {
             fs::set_permissions(&file, fs::Permissions::from_mode(0o600)).unwrap();
             secrets.arg("--settings").arg(file);
         }
-        output(&mut secrets);
+        succeed(&mut secrets);
         shop
     }
 
@@ -128,7 +120,7 @@ impl Shop {
     /// `render` is a script that prints the configuration as JSON.
     fn services(&self, render: &str, files: &str) -> Value {
         let mut shell = in_shell(render);
-        let rendered = output(shell.env("COMPOSE_FILE", files).current_dir(&self.0));
+        let rendered = succeed(shell.env("COMPOSE_FILE", files).current_dir(&self.0));
         serde_json::from_str::<Value>(&rendered).unwrap()["services"].take()
     }
 
@@ -146,7 +138,7 @@ impl Shop {
         for (name, value) in service["environment"].as_object().unwrap() {
             container.env(name, value.as_str().unwrap_or_default());
         }
-        pairs(&output(&mut container))
+        pairs(&succeed(&mut container))
     }
 
     /// What `deploy secrets` wants a service to get.

@@ -2,7 +2,7 @@
 
 use fault_proxy::{Condition, Fault, MAX_LEASE, ProxyClient};
 use serde_json::Value;
-use test_support::until;
+use test_support::{tools::succeed, until};
 
 use crate::{
     running::{Running, text},
@@ -78,8 +78,7 @@ pub(crate) async fn take_effect_and_heal(running: &Running, faults: &[Row]) {
             .iter()
             .for_each(|parameter| arguments.extend(["--set", parameter]));
         running.leader().await;
-        let output = running.chaos(&arguments).output().unwrap();
-        assert!(output.status.success(), "{fault}: {}", text(&output));
+        succeed(&mut running.chaos(&arguments));
         all_run(running).await;
     }
     stores_agree(running).await;

@@ -2,17 +2,16 @@
 
 use std::{collections::BTreeSet, process::Command};
 
+use test_support::tools::succeed;
+
 /// Each crate that these kinds of dependencies reach, with its features.
 fn crates(kinds: &str) -> BTreeSet<String> {
-    let tree = Command::new(env!("CARGO"))
-        .args(["tree", "--offline"])
-        .args(["--prefix", "none", "--format", "{p} {f}", "--edges", kinds])
-        .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../.."))
-        .output()
-        .unwrap();
-    let reason = String::from_utf8_lossy(&tree.stderr);
-    assert!(tree.status.success(), "{reason}");
-    let lines = String::from_utf8(tree.stdout).unwrap();
+    let lines = succeed(
+        Command::new(env!("CARGO"))
+            .args(["tree", "--offline"])
+            .args(["--prefix", "none", "--format", "{p} {f}", "--edges", kinds])
+            .current_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../..")),
+    );
     let lines = lines.lines().map(|line| line.trim_end_matches(" (*)"));
     lines.map(str::to_owned).collect()
 }

@@ -15,7 +15,8 @@ use deploy_api::{Control, ProcessKind, Topology};
 use serde_json::Value;
 use storefront_token::{Permission, SigningKeys, testing::staff_token};
 use test_support::{
-    Client, Staff, Warnings, built_program, eventually, other_programs, saw, settle, until,
+    Client, Staff, Warnings, built_program, eventually, other_programs, saw, settle,
+    tools::succeed, until,
 };
 use tokio::{
     sync::{Semaphore, SemaphorePermit},
@@ -165,8 +166,7 @@ impl Running {
 
     /// Heals all faults and starts all processes that do not run.
     async fn repair(&self) {
-        let healed = self.chaos(&["heal"]).output().unwrap();
-        assert!(healed.status.success(), "{}", text(&healed));
+        succeed(&mut self.chaos(&["heal"]));
         let stopped = self
             .topology()
             .processes

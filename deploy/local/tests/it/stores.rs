@@ -7,11 +7,11 @@ use inventory_api::ReceiveRequest;
 use redis::AsyncCommands;
 use storefront_token::Verifier;
 use storefront_types::{CallContext, CommandId, Quantity, Sku};
-use test_support::{eventually, saw};
+use test_support::{eventually, saw, tools::succeed};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::running::{Running, program, text};
+use crate::running::{Running, program};
 
 /// Adds units to a location.
 pub(crate) async fn receive(running: &Running, sku: &str, units: u32) {
@@ -72,9 +72,7 @@ pub(crate) fn sql(running: &Running, database: &str, statement: &str) -> String 
         "-qAtc",
         statement,
     ]);
-    let done = psql.output().unwrap();
-    assert!(done.status.success(), "{}", text(&done));
-    saw(String::from_utf8(done.stdout).unwrap().trim().to_owned())
+    saw(succeed(psql).trim().to_owned())
 }
 
 /// A program with the settings that it has in a container of `orders`.

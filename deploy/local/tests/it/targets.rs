@@ -9,6 +9,7 @@ use std::{
 
 use pulldown_cmark::{CodeBlockKind, Event, Parser, Tag};
 use serde::Deserialize;
+use test_support::tools::succeed;
 
 #[derive(Deserialize)]
 struct Workspace {
@@ -67,14 +68,12 @@ fn has_doctest(source: &str) -> bool {
 
 #[test]
 fn no_target_has_a_test_that_cargo_skips() {
-    let metadata = Command::new(env!("CARGO"))
-        .args(["metadata", "--offline", "--no-deps", "--format-version=1"])
-        .current_dir(env!("CARGO_MANIFEST_DIR"))
-        .output()
-        .unwrap();
-    let reason = String::from_utf8_lossy(&metadata.stderr);
-    assert!(metadata.status.success(), "{reason}");
-    let workspace: Workspace = serde_json::from_slice(&metadata.stdout).unwrap();
+    let metadata = succeed(
+        Command::new(env!("CARGO"))
+            .args(["metadata", "--offline", "--no-deps", "--format-version=1"])
+            .current_dir(env!("CARGO_MANIFEST_DIR")),
+    );
+    let workspace: Workspace = serde_json::from_str(&metadata).unwrap();
     let mut skipped = Vec::new();
     let mut files = 0;
     for Package { name, targets } in workspace.packages {

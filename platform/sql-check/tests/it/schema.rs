@@ -4,6 +4,7 @@ use std::{env, fs, process::Command};
 
 use local_servers::postgres_client;
 use sqlx::{Connection, PgConnection, migrate::Migrator};
+use test_support::tools::succeed;
 
 use crate::services;
 
@@ -24,13 +25,11 @@ async fn dump(migrator: &Migrator) -> String {
     let mut command = Command::new(postgres_client("pg_dump"));
     command.args(["--schema-only", "--no-owner", "--no-privileges"]);
     command.args(["--exclude-table=_sqlx_migrations", &url]);
-    let output = command.output().unwrap();
-    assert!(output.status.success(), "{output:?}");
+    let text = succeed(&mut command);
     let is_of_session = |paragraph: &str| {
         let starts = ["--", "SET ", "\\"];
         starts.iter().any(|start| paragraph.starts_with(start))
     };
-    let text = String::from_utf8(output.stdout).unwrap();
     let paragraphs = text.split("\n\n").map(str::trim);
     paragraphs
         .filter(|paragraph| !paragraph.is_empty() && !is_of_session(paragraph))

@@ -9,21 +9,15 @@ use deploy_api::ProcessKind;
 use local_servers::postgres_client;
 use reqwest::Url;
 use serde_json::Value;
-use test_support::{eventually, until};
+use test_support::{eventually, tools::succeed, until};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use uuid::Uuid;
 
 use crate::{
     orders::a_new_order_causes_an_event,
-    running::{Running, text},
+    running::Running,
     stores::{beside_orders, stores_agree},
 };
-
-fn run(command: &mut Command) -> String {
-    let done = command.output().unwrap();
-    assert!(done.status.success(), "{command:?}: {}", text(&done));
-    String::from_utf8(done.stdout).unwrap()
-}
 
 fn postgres(name: &str) -> Command {
     Command::new(postgres_client(name))
@@ -32,7 +26,7 @@ fn postgres(name: &str) -> Command {
 fn sql(url: &str, statement: &str) {
     let mut psql = postgres("psql");
     psql.args([url, "--quiet", "--set=ON_ERROR_STOP=1", "--command"]);
-    run(psql.arg(statement));
+    succeed(psql.arg(statement));
 }
 
 /// Puts a new PostgreSQL with empty databases in the place of the old one.
@@ -106,7 +100,7 @@ fn restore_inventory(running: &Running, snapshot: &Path) {
         .arg(snapshot)
         .arg("--data-dir")
         .arg(data);
-    run(restore.args([
+    succeed(restore.args([
         "--cluster-id",
         &topology.name,
         "--node-id",
@@ -128,17 +122,21 @@ async fn a_restored_shop_has_the_same_orders_in_both_stores() {
     );
     let before = buy(&running, 2).await;
     let since = OffsetDateTime::now_utc().format(&Rfc3339).unwrap();
-    run(beside_orders(&running, "inventoryctl")
-        .args(["snapshot", "save"])
-        .arg(&snapshot));
+    succeed(
+        beside_orders(&running, "inventoryctl")
+            .args(["snapshot", "save"])
+            .arg(&snapshot),
+    );
     // The shop sells on between the two parts of the backup.
     let between = buy(&running, 4).await;
     let databases = running.topology().databases;
     for (name, url) in &databases {
-        run(postgres("pg_dump")
-            .args(["--format=custom", "--file"])
-            .arg(folder.path().join(name))
-            .arg(url));
+        succeed(
+            postgres("pg_dump")
+                .args(["--format=custom", "--file"])
+                .arg(folder.path().join(name))
+                .arg(url),
+        );
     }
     buy(&running, 8).await;
 
@@ -158,14 +156,16 @@ async fn a_restored_shop_has_the_same_orders_in_both_stores() {
     restore_inventory(&running, &snapshot);
     replace_postgres(&running).await;
     for (name, url) in &databases {
-        run(postgres("pg_restore")
-            .args(["--exit-on-error", "--no-owner", "--dbname", url])
-            .arg(folder.path().join(name)));
+        succeed(
+            postgres("pg_restore")
+                .args(["--exit-on-error", "--no-owner", "--dbname", url])
+                .arg(folder.path().join(name)),
+        );
     }
     running.start_process("inventory-eu").await;
     let reconcile = || {
         let mut command = beside_orders(&running, "orders");
-        let said = run(command.args(["reconcile", "--output", "json", "--since", &since]));
+        let said = succeed(command.args(["reconcile", "--output", "json", "--since", &since]));
         let report: Value = serde_json::from_str(&said).unwrap();
         (report["sold_again"].as_u64(), report["short"].as_u64())
     };
@@ -179,7 +179,7 @@ async fn a_restored_shop_has_the_same_orders_in_both_stores() {
         (Some(0), Some(0)),
         "the second run changes nothing"
     );
-    run(beside_orders(&running, "orders").args(["resume", "--skip-numbers", "10"]));
+    succeed(beside_orders(&running, "orders").args(["resume", "--skip-numbers", "10"]));
     running
         .start_all_of(
             services
@@ -195,7 +195,7 @@ async fn a_restored_shop_has_the_same_orders_in_both_stores() {
     stores_agree(&running).await;
     let totals = audit::read(&running.topology()).await.unwrap();
     assert_eq!(totals.stock["CALM-1"].on_hand, 30 - 2 - 4);
-    assert!(run(beside_orders(&running, "chaos").arg("audit")).contains("both stores agree"));
+    assert!(succeed(beside_orders(&running, "chaos").arg("audit")).contains("both stores agree"));
     running.settle().await;
     a_new_order_causes_an_event(&running).await;
 }

@@ -8,11 +8,7 @@ use super::{
     images::Images,
     machine::{Machine, create},
 };
-use crate::{
-    installed::runs_a_whole_shop,
-    real_shop::opens_a_shop,
-    running::{program, text},
-};
+use crate::{installed::runs_a_whole_shop, real_shop::opens_a_shop, running::program};
 
 const ARCHIVE: &str = r#"
 as_merchant mkdir /home/merchant/shop
@@ -96,26 +92,25 @@ async fn cargo_installs_a_whole_shop_from_git() {
     let repository = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let url = format!("file://{}", repository.canonicalize().unwrap().display());
     let root = tempfile::tempdir().unwrap();
-    let installed = Command::new(env!("CARGO"))
-        .args([
-            "install",
-            "--locked",
-            "--debug",
-            "--git",
-            &url,
-            "storefront",
-        ])
-        .arg("--root")
-        .arg(root.path())
-        // Neither the settings of the checkout nor its build may help.
-        .current_dir(root.path())
-        .env_remove("SQLX_OFFLINE")
-        // The shell of an operator often has this variable.
-        .env("DATABASE_URL", "postgres://127.0.0.1:1/orders")
-        .env_remove("CARGO_TARGET_DIR")
-        .output()
-        .unwrap();
-    assert!(installed.status.success(), "{}", text(&installed));
+    succeed(
+        Command::new(env!("CARGO"))
+            .args([
+                "install",
+                "--locked",
+                "--debug",
+                "--git",
+                &url,
+                "storefront",
+            ])
+            .arg("--root")
+            .arg(root.path())
+            // Neither the settings of the checkout nor its build may help.
+            .current_dir(root.path())
+            .env_remove("SQLX_OFFLINE")
+            // The shell of an operator often has this variable.
+            .env("DATABASE_URL", "postgres://127.0.0.1:1/orders")
+            .env_remove("CARGO_TARGET_DIR"),
+    );
     let program = root.path().join("bin/storefront");
     runs_a_whole_shop(&program).await;
     opens_a_shop(&program).await;
@@ -126,9 +121,7 @@ async fn the_debian_package_opens_a_shop() {
     let folder = tempfile::tempdir().unwrap();
     let mut package = program("deploy");
     package.args(["package", "deb", "--unoptimised", "--out"]);
-    let built = package.arg(folder.path()).output().unwrap();
-    assert!(built.status.success(), "{}", text(&built));
-    let file = String::from_utf8(built.stdout).unwrap();
+    let file = succeed(package.arg(folder.path()));
     let mut unpack = Command::new("dpkg-deb");
     succeed(unpack.args(["--extract", file.trim()]).arg(folder.path()));
     opens_a_shop(&folder.path().join("usr/bin/storefront")).await;

@@ -2,25 +2,24 @@
 //! lack lz4.
 
 use deploy::TopologyDir;
-use test_support::tools::from_conda;
+use test_support::tools::{from_conda, succeed};
 
 use crate::{
     launcher::Named,
     orders::a_new_order_causes_an_event,
-    running::{Running, lamps, program, text},
+    running::{Running, lamps, program},
     stores::{sql, stores_agree},
 };
 
 async fn sells_with(version: u32) {
     let postgres = from_conda(&[&format!("postgresql={version}")]);
     let named = Named(format!("postgres-{version}-{}", std::process::id()));
-    let started = program("deploy")
-        .args(["up", "--detach", "--topology", "one-region"])
-        .args(["--name", &named.0])
-        .env("STOREFRONT_POSTGRES_BIN", postgres.path().join("env/bin"))
-        .output()
-        .unwrap();
-    assert!(started.status.success(), "{}", text(&started));
+    succeed(
+        program("deploy")
+            .args(["up", "--detach", "--topology", "one-region"])
+            .args(["--name", &named.0])
+            .env("STOREFRONT_POSTGRES_BIN", postgres.path().join("env/bin")),
+    );
     let running = Running::at(TopologyDir::of(&named.0).unwrap().topology_file()).await;
     running.sell(&lamps("1")).await;
     a_new_order_causes_an_event(&running).await;

@@ -5,7 +5,7 @@ use std::{fs, process::Command, time::Duration};
 use deploy_api::ProcessKind;
 use local_servers::free_port;
 use rustix::process::{Pid, Signal, kill_process};
-use test_support::{Client, eventually_within, saw, until};
+use test_support::{Client, eventually_within, saw, tools::succeed, until};
 
 use crate::{
     installed::{User, installed_program},
@@ -81,8 +81,7 @@ fn set_read_only(user: &User, value: &str) {
     if value == "on" {
         psql.args(["-c", "select pg_terminate_backend(pid) from pg_stat_activity where usename = user and pid <> pg_backend_pid()"]);
     }
-    let done = psql.output().unwrap();
-    assert!(done.status.success(), "{}", text(&done));
+    succeed(&mut psql);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -113,8 +112,7 @@ async fn each_check_says_that_a_full_inventory_stops_checkouts() {
     let _turn = ONE_AT_A_TIME.acquire().await.unwrap();
     let (user, _providers) = set_up().await;
     let mut up = user.command("up --detach");
-    let started = up.env("MAX_MEMORY_BYTES", "1000000").output().unwrap();
-    assert!(started.status.success(), "{}", text(&started));
+    succeed(up.env("MAX_MEMORY_BYTES", "1000000"));
     reports(&user, "doctor", 4, "disk-full.md").await;
     reports(&user, "region status", 3, "disk-full.md").await;
     let edge = Client::new(&user.topology().http_of(ProcessKind::Edge)[0]);

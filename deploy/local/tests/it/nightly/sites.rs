@@ -11,6 +11,7 @@ use std::{
 use deploy::Spec;
 use deploy_api::ProcessKind;
 use storefront_tls::PublicTls;
+use test_support::tools::succeed;
 use tokio::{
     io::copy_bidirectional,
     net::{TcpListener, TcpStream},
@@ -18,11 +19,7 @@ use tokio::{
 };
 use tokio_rustls::TlsAcceptor;
 
-use crate::{
-    running::{Running, text},
-    site::Site,
-    stores::sql,
-};
+use crate::{running::Running, site::Site, stores::sql};
 
 const EXPERIMENT: &str = r#"
 experiment = { name = "site-loss", hypothesis = "no order is lost" }
@@ -50,9 +47,7 @@ fn create_certificate(folder: &Path) {
             -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE"
     );
     let mut command = Command::new("sh");
-    let made = command.args(["-ec", &script]).current_dir(folder);
-    let made = made.output().unwrap();
-    assert!(made.status.success(), "{}", text(&made));
+    succeed(command.args(["-ec", &script]).current_dir(folder));
 }
 
 /// Terminates TLS in front of an edge, and returns its URL.

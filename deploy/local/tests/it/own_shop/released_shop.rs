@@ -27,7 +27,7 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use storefront_token::Claims;
 use storefront_types::ShopperId;
-use test_support::{Client, Shopper, Staff, address, eventually};
+use test_support::{Client, Shopper, Staff, address, eventually, tools::succeed};
 use time::OffsetDateTime;
 use uuid::Uuid;
 
@@ -261,12 +261,6 @@ fn password(data: &Path) -> String {
     secrets["postgres"].as_str().unwrap().to_owned()
 }
 
-fn run(command: &mut Command) {
-    let output = command.output().unwrap();
-    let text = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{command:?}: {text}");
-}
-
 /// Makes the files of a release.
 async fn write(release: &Path) {
     let mut shop = Initialized::new();
@@ -304,7 +298,7 @@ async fn write(release: &Path) {
     });
     fs::write(release.join("shop.json"), text.unwrap() + "\n").unwrap();
     let file = format!("--file={}", dump.display());
-    run(&mut postgres(
+    succeed(&mut postgres(
         "pg_dumpall",
         port,
         &password(&data),
@@ -313,19 +307,21 @@ async fn write(release: &Path) {
     let text = fs::read_to_string(&dump).unwrap();
     // Each new cluster has its superuser already.
     fs::write(&dump, text.replace("CREATE ROLE postgres;\n", "")).unwrap();
-    run(Command::new("tar")
-        .arg("-czf")
-        .arg(release.join(HOME))
-        .arg(format!("--exclude={DATA}/postgres"))
-        .args(["--owner=0", "--group=0", "-C"])
-        .arg(shop.home())
-        .args(["shop.env", "backups", initialized::PAYMENTS, DATA]));
+    succeed(
+        Command::new("tar")
+            .arg("-czf")
+            .arg(release.join(HOME))
+            .arg(format!("--exclude={DATA}/postgres"))
+            .args(["--owner=0", "--group=0", "-C"])
+            .arg(shop.home())
+            .args(["shop.env", "backups", initialized::PAYMENTS, DATA]),
+    );
 }
 
 fn unpack(archive: &Path, folder: &Path) {
     fs::create_dir_all(folder).unwrap();
     let mut tar = Command::new("tar");
-    run(tar.arg("-xzf").arg(archive).arg("-C").arg(folder));
+    succeed(tar.arg("-xzf").arg(archive).arg("-C").arg(folder));
 }
 
 /// Makes PostgreSQL's files from the dump in a data folder.
@@ -346,8 +342,8 @@ fn load_dump(data: &Path) {
         "--dbname=postgres",
         &file,
     ];
-    run(&mut postgres("psql", server.port, &password, &strict));
-    run(Command::new("kill").args(["-INT", &server.child.id().to_string()]));
+    succeed(&mut postgres("psql", server.port, &password, &strict));
+    succeed(Command::new("kill").args(["-INT", &server.child.id().to_string()]));
     server.child.wait().unwrap();
 }
 

@@ -12,7 +12,7 @@ use std::{
 
 use deploy_api::ProcessKind;
 use local_servers::{free_port, postgres_client};
-use test_support::until;
+use test_support::{tools::succeed, until};
 
 use crate::{
     installed::{User, installed_program},
@@ -47,8 +47,7 @@ impl User {
         fs::write(self.home.path().join("lamps.csv"), lamps("1")).unwrap();
         let mut import = self.command("catalog import lamps.csv --stock-out stock.jsonl");
         import.env("DATABASE_URL", &self.topology().databases["catalog"]);
-        let imported = import.output().unwrap();
-        assert!(imported.status.success(), "{}", text(&imported));
+        succeed(&mut import);
         self.inventoryctl("receive stock.jsonl --locations eu-1");
     }
 

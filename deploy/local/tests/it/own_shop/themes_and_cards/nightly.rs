@@ -5,12 +5,12 @@ use std::{fs, process::Command};
 use deploy::{Payments, Spec};
 use deploy_api::ProcessKind;
 use serde_json::json;
-use test_support::until;
+use test_support::{tools::succeed, until};
 
 use crate::{
     launcher::Named,
     portugal,
-    running::{Running, text},
+    running::Running,
     screen::{DESKTOP, PHONE, Screen},
     tour,
     two_tabs::{BUY, TwoTabs, sell_shirts},
@@ -33,15 +33,14 @@ async fn arabic_pages_run_from_right_to_left() {
     fs::create_dir(theme.path().join("locales")).unwrap();
     fs::write(theme.path().join("locales/ar.ftl"), ARABIC).unwrap();
     let named = Named(format!("arabic-{}", std::process::id()));
-    let started = Command::new(env!("CARGO_BIN_EXE_deploy"))
-        .args(["up", "--detach", "--topology", "one-region", "--name"])
-        .arg(&named.0)
-        .env("THEME", theme.path())
-        // The programs were built with the tests.
-        .env("CARGO", "true")
-        .output()
-        .unwrap();
-    assert!(started.status.success(), "{}", text(&started));
+    succeed(
+        Command::new(env!("CARGO_BIN_EXE_deploy"))
+            .args(["up", "--detach", "--topology", "one-region", "--name"])
+            .arg(&named.0)
+            .env("THEME", theme.path())
+            // The programs were built with the tests.
+            .env("CARGO", "true"),
+    );
     let dir = deploy::TopologyDir::of(&named.0).unwrap();
     let running = Running::at(dir.topology_file()).await;
     let catalog = running.staff(ProcessKind::Catalog);

@@ -2,12 +2,12 @@ use std::{fs, os::unix::fs::symlink, path::Path, process::Command};
 
 use deploy_api::ProcessKind;
 use serde_json::Value;
-use test_support::eventually;
+use test_support::{eventually, tools::succeed};
 
 use super::{START, backups, without};
 use crate::{
     installed::{User, installed_program},
-    running::{ONE_AT_A_TIME, text},
+    running::ONE_AT_A_TIME,
 };
 
 /// A stopped shop with products, and the command that restores its backup.
@@ -168,13 +168,7 @@ async fn a_database_moves_out_of_var_tmp() {
         .unwrap();
     symlink(user.data("secrets.json"), old.path().join("secrets.json")).unwrap();
     let mut copy = Command::new("cp");
-    let copied = copy
-        .arg("-a")
-        .arg(user.data("postgres"))
-        .arg(old.path())
-        .output()
-        .unwrap();
-    assert!(copied.status.success(), "{}", text(&copied));
+    succeed(copy.arg("-a").arg(user.data("postgres")).arg(old.path()));
     user.is_refused(1, "two databases");
 
     fs::remove_dir_all(user.data("postgres")).unwrap();
