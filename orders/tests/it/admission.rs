@@ -6,7 +6,7 @@ use test_support::{Client, Reply, ServiceProcess, Shopper};
 use super::{
     paying::Shop,
     requests::{ask_quote, edit},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with},
 };
 
 fn austin(region: &str, postal_code: &str) -> Value {
@@ -47,8 +47,7 @@ async fn shoppers_and_staff_meet_the_same_rules_for_postcode_and_state() {
     let owner = as_owner(&orders);
     owner.post("taxes", tax).await.expect(201);
     orders.run_job("settings").await;
-    let ada = new_guest(&orders);
-    ada.fill(&[("LAMP", 1)]).await;
+    let ada = guest_with(&orders, &[("LAMP", 1)]).await;
     for (to, code) in [
         (austin("OR", "78701"), "postal_code_outside_region"),
         (austin("TX", "ABC"), "invalid_postal_code"),
@@ -82,8 +81,7 @@ async fn shoppers_and_staff_meet_the_same_rules_for_postcode_and_state() {
     assert_eq!(kept["order"]["delivery_address"]["region"], "TX");
 
     // A client may send no state.
-    let bob = new_guest(&orders);
-    bob.fill(&[("LAMP", 1)]).await;
+    let bob = guest_with(&orders, &[("LAMP", 1)]).await;
     let checkout = quoted(&bob, &austin("", "78701")).await;
     let derived = bob.checkout(checkout).key("bob").await.expect(201).json();
     assert_eq!(derived["delivery_address"]["region"], "TX");
@@ -102,8 +100,7 @@ async fn a_new_shop_with_a_country_waits_for_a_payment_method_or_the_choice_of_i
     running.receive("LAMP", "eu-1", 10).await;
     let orders = running.orders(None, &["--shop-country", "US"]).await;
     let to = austin("TX", "78701");
-    let ada = new_guest(&orders);
-    ada.fill(&[("LAMP", 1)]).await;
+    let ada = guest_with(&orders, &[("LAMP", 1)]).await;
     let checkout = quoted(&ada, &to).await;
     let buy = async || ada.checkout(checkout.clone()).key("same").await;
     let closed = options(&orders).await;

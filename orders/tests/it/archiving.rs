@@ -3,9 +3,9 @@
 use std::{path::Path, process::Command};
 
 use serde_json::{Value, json};
-use sqlx::{Connection, Executor, PgConnection, Row};
+use sqlx::{Connection, Executor, PgConnection};
 
-use crate::database::{filled, migrated};
+use crate::database::{count, filled, migrated};
 
 const ORDERS: u32 = 3_000;
 
@@ -22,10 +22,6 @@ const MOVEMENTS: &str = "
     from (select 'LAMP' as sku, nth, 9602 - 4 * nth as age from generate_series(1, 2400) nth
         union all select 'MUG', nth, 9000 - nth from generate_series(1, 3) nth) as line;
     insert into stock_command select (movement ->> 'id')::uuid, 'staff:1', 'Broken' from stock_movement where sku = 'MUG'";
-
-async fn count(sql: &mut PgConnection, text: &'static str) -> i64 {
-    sql.fetch_one(text).await.unwrap().get(0)
-}
 
 fn archive(url: &str, to: &Path) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));

@@ -6,7 +6,7 @@ use test_support::eventually;
 
 use super::{
     requests::ask_for,
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with, new_guest},
     transitions::at_rest,
 };
 
@@ -75,8 +75,7 @@ async fn an_order_that_is_accepted_and_not_yet_recorded_can_be_called_off() {
     let orders = running
         .orders(None, &["--reconcile-after-ms", "3600000"])
         .await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("MUG", 2)]).await;
+    let shopper = guest_with(&orders, &[("MUG", 2)]).await;
     let mut sql = running.sql().await;
     // PostgreSQL responds, but cannot store an order.
     sql.execute("alter table shop_order rename to shop_order_elsewhere")

@@ -5,8 +5,8 @@ use serde_json::{Value, json};
 use test_support::{ServiceProcess, Shopper};
 
 use super::{
-    paid_and_left::{behind_proxy, page_of},
-    paying::{LONG_MS, Shop, key, order_of, pay, problem},
+    paid_and_left::behind_proxy,
+    paying::{LONG_MS, Shop, key, order_of, page_of, pay, problem},
     quotes::{buy, quote, winter, with_code},
     requests::act,
     running::{Running, as_owner},

@@ -5,7 +5,7 @@ use test_support::{eventually, until};
 
 use crate::{
     paying::{LONG_MS, Shop, order_of},
-    running::{Running, new_guest},
+    running::{Running, guest_with, new_guest},
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -49,8 +49,7 @@ async fn a_price_in_dinars_is_what_the_provider_takes() {
     let prices = json!({"variants": {"PEN": {"prices": {"KWD": 7_182}}}});
     running.change_product(&pen, prices).await;
     running.receive("PEN", "eu-1", 1).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("PEN", 1)]).await;
+    let shopper = guest_with(&orders, &[("PEN", 1)]).await;
     let rounded = json!({"amount": 7_180, "currency": "KWD"});
     let cart = eventually("the price in dinars", async || {
         let cart = shopper.get("/v1/cart?currency=KWD").await.json();

@@ -8,7 +8,7 @@ use uuid::Uuid;
 use super::{
     paying::{LONG_MS, Shop},
     requests::act,
-    running::{Running, as_owner, as_staff, new_guest},
+    running::{Running, as_owner, as_staff, guest_with, new_guest},
     schemas::validate,
 };
 
@@ -545,8 +545,7 @@ async fn guests_are_known_by_their_contact() {
     let buyers = [("ada@example.org", 2), ("bo@example.org", 1)];
     for (address, times) in buyers {
         for _ in 0..times {
-            let shopper = new_guest(&orders);
-            shopper.fill(&[("LAMP", 1)]).await;
+            let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
             let bought = shopper
                 .checkout(json!({"contact": {"email": address}}))
                 .new_key();

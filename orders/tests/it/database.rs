@@ -28,3 +28,8 @@ pub(crate) async fn filled(orders: u32) -> String {
         .unwrap();
     url
 }
+
+/// The result of a query for one number.
+pub(crate) async fn count(sql: &mut PgConnection, query: &'static str) -> i64 {
+    sqlx::query_scalar(query).fetch_one(sql).await.unwrap()
+}

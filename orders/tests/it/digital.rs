@@ -9,7 +9,7 @@ use test_support::{Client, ServiceProcess, Shopper, Staff, eventually, until};
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, problem},
     requests::{act, add_setting, ask_for, ask_quote, enter_code},
-    running::{Running, as_owner, context, new_guest},
+    running::{Running, as_owner, context, guest_with, new_guest},
 };
 
 /// Waits until shoppers can buy this number of units.
@@ -112,8 +112,7 @@ async fn digital_goods_leave_once_after_a_crash_and_a_sold_gift_card_pays() {
     let data = Client::new(orders.http).read(&data).await;
     assert_eq!(data["licence_keys"][1]["content"], "K-2", "{data}");
 
-    let friend = new_guest(&orders);
-    friend.fill(&[("LAMP", 1)]).await;
+    let friend = guest_with(&orders, &[("LAMP", 1)]).await;
     let with_code = json!({"code": code});
     friend
         .post("/v1/cart/coupons", &with_code)
@@ -383,8 +382,7 @@ mod nightly {
         let running = &shop.running;
         let orders = shop.orders(None).await;
         sell_keys_and_cards(running, &orders).await;
-        let shopper = new_guest(&orders);
-        shopper.fill(&[("CARD", 1), ("KEY", 2)]).await;
+        let shopper = guest_with(&orders, &[("CARD", 1), ("KEY", 2)]).await;
 
         crate::outage::stop(&mut server);
         let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();

@@ -99,10 +99,7 @@ async fn after_crashes_every_event_arrives_and_the_events_of_an_order_stay_in_or
         2,
         "the event is sent again after the crash"
     );
-    until("an empty outbox", async || {
-        running.count("outbox").await == 0
-    })
-    .await;
+    running.until_count("outbox", 0).await;
     drop(second);
 }
 

@@ -9,7 +9,7 @@ use super::{
     quotes::{quote, winter, with_code},
     refunds::{bought, given_back},
     requests::{act, ask_for, edit},
-    running::{Running, as_owner, as_staff, new_guest},
+    running::{Running, as_owner, as_staff, guest_with, new_guest},
     transitions::at_rest,
 };
 
@@ -59,8 +59,7 @@ async fn open() -> (Shop, ServiceProcess) {
 
 /// A paid order of shirts in size M, for 27.00 each.
 async fn shirts(orders: &ServiceProcess, quantity: u32) -> String {
-    let shopper = new_guest(orders);
-    shopper.fill(&[("M", quantity)]).await;
+    let shopper = guest_with(orders, &[("M", quantity)]).await;
     with_code(&shopper, "WINTER10").await;
     let price = quote(&shopper, "DE").await;
     let fields = json!({"quote_id": price["quote_id"], "cart_id": price["cart_id"], "payment_method": "pm_card_visa"});
@@ -261,8 +260,7 @@ async fn store_credit_reaches_only_its_customer() {
 
 /// A delivered lamp in the US.
 async fn delivered(orders: &ServiceProcess) -> (Shopper, String) {
-    let shopper = new_guest(orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(orders, &[("LAMP", 1)]).await;
     let address = json!({"name": "Ada", "line1": "1 Main St", "city": "Austin", "region": "TX", "postal_code": "78701", "country": "US"});
     let placed = shopper.checkout(json!({"delivery_address": address}));
     let order = order_of(&placed.new_key().await.parts()).to_owned();

@@ -7,7 +7,7 @@ use test_support::{Proxy, ServiceProcess, Shopper, TestRedis, eventually, until}
 
 use super::{
     quotes::{buy, quote},
-    running::{Running, new_guest},
+    running::{Running, guest_with},
 };
 
 /// A shopper of `eu` whose saved cart has a lamp and two mugs.
@@ -31,8 +31,7 @@ impl Regions {
         let direct = std::mem::replace(&mut running.database_url, url);
         let other = running.orders_in("us", &redis.url(), None, &[]).await;
         running.database_url = direct;
-        let at_home = new_guest(&home);
-        at_home.fill(&[("LAMP", 1), ("MUG", 2)]).await;
+        let at_home = guest_with(&home, &[("LAMP", 1), ("MUG", 2)]).await;
         // Until Redis knows of the save, a failback merges, and asks for a new confirmation.
         home.settle().await;
         let away = at_home.at(other.http);

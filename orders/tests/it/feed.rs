@@ -197,10 +197,7 @@ async fn a_filter_moves_its_cursor_past_other_events_and_a_parked_event_is_there
     let order = Uuid::new_v4();
     let too_large = json!({"order_id": order, "note": "x".repeat(300_000)});
     write(&mut running.sql().await, order, 1, &too_large.to_string()).await;
-    until("the parked event", async || {
-        running.count("outbox_parked").await == 1
-    })
-    .await;
+    running.until_count("outbox_parked", 1).await;
     assert_eq!(
         follow(&staff, &mut cursor, filter, 1).await[0]["data"],
         too_large
@@ -220,20 +217,14 @@ async fn a_cursor_expires_only_if_a_later_event_is_deleted() {
     follow(&staff, &mut behind, "limit=1", 1).await;
     let mut current = behind.clone();
     follow(&staff, &mut current, "", 1).await;
-    until("the delivery", async || {
-        running.count("outbox_delivered").await == 2
-    })
-    .await;
+    running.until_count("outbox_delivered", 2).await;
     running
         .execute(
             "update outbox_delivered set created_at = now() - interval '8 days';
              insert into test_event select * from outbox_delivered",
         )
         .await;
-    until("the clean-up", async || {
-        running.count("outbox_delivered").await == 0
-    })
-    .await;
+    running.until_count("outbox_delivered", 0).await;
     assert_eq!(running.count("test_event").await, 0);
     for cursor in [&beginning, &behind] {
         assert_expired(&staff, cursor, "events_deleted").await;
@@ -246,7 +237,7 @@ async fn a_cursor_expires_only_if_a_later_event_is_deleted() {
 
     // While a sink is down, a full outbox drops events that were never put aside.
     follow(&staff, &mut current, "", 1).await;
-    until("the delivery", async || running.count("outbox").await == 0).await;
+    running.until_count("outbox", 0).await;
     running
         .execute(
             "insert into outbox_sink (name) values ('redis:us');

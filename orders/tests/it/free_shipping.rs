@@ -5,7 +5,7 @@ use test_support::Shopper;
 
 use super::{
     requests::{add_setting, ask_quote, enter_code},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with, new_guest},
 };
 
 async fn quote(shopper: &Shopper, country: &str, method: &str) -> Value {
@@ -15,9 +15,7 @@ async fn quote(shopper: &Shopper, country: &str, method: &str) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_code_that_depends_on_the_delivery_stays_and_the_quote_explains_it() {
-    let running = Running::start().await;
-    running.receive("LAMP", "eu-1", 100).await;
-    let orders = running.orders(None, &[]).await;
+    let (_running, orders) = Running::with_lamps(100).await;
     let free = json!({"kind": "free_shipping"});
     let tenth = json!({"kind": "order", "off": {"ppm": 100_000}});
     for (kind, setting) in [
@@ -45,8 +43,7 @@ async fn a_code_that_depends_on_the_delivery_stays_and_the_quote_explains_it() {
         add_setting(&orders, kind, &setting).await;
     }
     orders.run_job("settings").await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let ended = enter_code(&shopper, "OLD").await.expect(409).json();
     assert_eq!(ended["reason"]["kind"], "ended");
     enter_code(&shopper, "ship").await.expect(200);
@@ -69,8 +66,7 @@ async fn a_code_that_depends_on_the_delivery_stays_and_the_quote_explains_it() {
     let deleted = staff.delete("shipping/standard");
     deleted.if_match(&standard["version"]).await.expect(204);
     orders.run_job("settings").await;
-    let other = new_guest(&orders);
-    other.fill(&[("LAMP", 1)]).await;
+    let other = guest_with(&orders, &[("LAMP", 1)]).await;
     enter_code(&other, "NOPE").await.expect(409);
     enter_code(&other, "OLD").await.expect(409);
     enter_code(&other, "SHIP").await.expect(200);
@@ -80,9 +76,7 @@ async fn a_code_that_depends_on_the_delivery_stays_and_the_quote_explains_it() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sale_counts_for_the_threshold_and_a_quote_keeps_its_price() {
-    let running = Running::start().await;
-    running.receive("LAMP", "eu-1", 100).await;
-    let orders = running.orders(None, &[]).await;
+    let (_running, orders) = Running::with_lamps(100).await;
     let rates = json!([{"price": 590, "up_to_g": 2_000}, {"price": 0, "up_to_g": 2_000, "from_subtotal": 1_500}, {"price": 2_900}]);
     let post = json!({"id": "post", "currency": "USD", "rates": rates});
     add_setting(&orders, "shipping", &post).await;

@@ -6,7 +6,7 @@ use test_support::{Client, Staff, address};
 
 use super::{
     requests::{act, add_setting, ask_quote, edit},
-    running::{Running, as_owner, as_staff, new_guest},
+    running::{Running, as_owner, as_staff, guest_with, new_guest},
 };
 
 /// Follows all pages, of one order each.
@@ -277,8 +277,7 @@ async fn lines_and_shipping_add_up_to_the_total_with_and_without_tax_in_the_pric
     add_setting(&orders, "discounts", &discount).await;
     orders.run_job("settings").await;
     for (country, postal_code, tax_included, tax_ppm) in markets {
-        let shopper = new_guest(&orders);
-        shopper.fill(&[("LAMP", 3), ("MUG", 1)]).await;
+        let shopper = guest_with(&orders, &[("LAMP", 3), ("MUG", 1)]).await;
         let to = json!({"name": "Ada", "line1": "1 Main St", "city": "Town", "postal_code": postal_code, "country": country});
         let wanted = json!({"delivery_address": to, "shipping_method": "express"});
         let quote = ask_quote(&shopper, wanted).await.expect(200).json();

@@ -8,7 +8,7 @@ use test_support::{ServiceProcess, until};
 use super::{
     nodes::Nodes,
     rewind::{reconcile, until_acknowledged},
-    running::{Running, context, new_guest},
+    running::{Running, context, guest_with, new_guest},
 };
 
 /// Saves the nodes' folders, and then sells all five lamps.
@@ -39,8 +39,7 @@ async fn until_stored(running: &Running) {
 }
 
 async fn assert_held(running: &Running, orders: &ServiceProcess) {
-    let shopper = new_guest(orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(orders, &[("LAMP", 1)]).await;
     shopper.checkout(json!({})).new_key().await.expect(503);
     until("the problem", async || is_listed(running).await).await;
     // The first refusal may have been one for lack of a leader.

@@ -153,10 +153,7 @@ async fn an_invoice_gets_its_number_when_the_money_arrives() {
     let again = "insert into document_due (order_id, kind, version, taxed_at)
                  select order_id, kind, version, now() + interval '1 day' from document";
     shop.running.execute(again).await;
-    until("an empty queue", async || {
-        shop.running.count("document_due").await == 0
-    })
-    .await;
+    shop.running.until_count("document_due", 0).await;
     let moved = shop.running.count("document where taxed_at > now()").await;
     assert_eq!(moved, 0, "an invoice never changes");
 
@@ -495,10 +492,9 @@ async fn old_invoices_get_their_numbers_before_their_content() {
 
     let readable = "alter table order_item_elsewhere rename to order_item";
     sql.execute(readable).await.unwrap();
-    until("the content", async || {
-        shop.running.count("document where total = 2000").await == 3
-    })
-    .await;
+    shop.running
+        .until_count("document where total = 2000", 3)
+        .await;
     assert_eq!(shop.number(&ids[2], "invoice").await, "INV-000001");
 }
 

@@ -1,7 +1,7 @@
 //! One bad item blocks no background job, and the job reports it.
 
 use serde_json::json;
-use test_support::{saw, until};
+use test_support::until;
 
 use super::{
     requests::{act, issue_card},
@@ -21,10 +21,6 @@ async fn heal(running: &Running) {
     running.execute("drop function planted cascade").await;
 }
 
-async fn until_count(running: &Running, rows: &str, wanted: i64) {
-    until(rows, async || saw(running.count(rows).await) == wanted).await;
-}
-
 #[tokio::test(flavor = "multi_thread")]
 async fn a_cart_that_postgresql_refuses_keeps_no_other_cart_unsaved() {
     let (running, orders) = Running::with_stock().await;
@@ -34,7 +30,9 @@ async fn a_cart_that_postgresql_refuses_keeps_no_other_cart_unsaved() {
     for _ in 0..5 {
         new_guest(&orders).fill(&[("LAMP", 1)]).await;
     }
-    until_count(&running, "cart where record -> 'lines' <> '[]'", 5).await;
+    running
+        .until_count("cart where record -> 'lines' <> '[]'", 5)
+        .await;
     let job = orders.run_job("carts").await;
     assert_eq!(job["state"], "failing");
     assert!(job["error"].as_str().unwrap().starts_with("cart:"), "{job}");
@@ -54,10 +52,10 @@ async fn a_gift_card_that_fails_keeps_no_other_card_waiting() {
     for amount in [13, 14] {
         issue_card(&as_owner(&orders), amount).new_key().await;
     }
-    until_count(&running, "gift_card where is_active", 1).await;
+    running.until_count("gift_card where is_active", 1).await;
     assert_eq!(orders.run_job("gift-cards").await["state"], "failing");
     heal(&running).await;
-    until_count(&running, "gift_card where is_active", 2).await;
+    running.until_count("gift_card where is_active", 2).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -76,7 +74,7 @@ async fn an_invoice_that_fails_keeps_no_other_invoice_waiting() {
     for id in [&bad, &good] {
         act(&as_owner(&orders), id, "pay", json!({})).await;
     }
-    until_count(&running, "document", 1).await;
+    running.until_count("document", 1).await;
     let job = orders.run_job("documents").await;
     assert!(job["error"].as_str().unwrap().contains(&bad), "{job}");
 }
@@ -93,5 +91,5 @@ async fn the_inventory_keeps_an_order_whose_write_only_seemed_to_succeed() {
     })
     .await;
     heal(&running).await;
-    until_count(&running, "shop_order", 1).await;
+    running.until_count("shop_order", 1).await;
 }

@@ -6,7 +6,7 @@ use test_support::{Staff, eventually};
 
 use super::{
     requests::{act, add_setting, ask_quote},
-    running::{Running, as_owner, as_staff, new_guest},
+    running::{Running, as_owner, as_staff, guest_with, new_guest},
 };
 
 async fn preview(staff: &Staff, name: &str) -> Value {
@@ -101,8 +101,7 @@ async fn only_what_can_leave_gets_a_label_and_ships_once() {
     let place = json!({"id": "main-street", "currency": "USD", "rates": [{"price": 0}],
         "pick_up": {"address": address, "hours": "Mon to Fri"}});
     add_setting(&orders, "shipping", &place).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("MUG", 1)]).await;
+    let shopper = guest_with(&orders, &[("MUG", 1)]).await;
     let wanted = json!({"delivery_address": {"country": "DE"}, "shipping_method": "main-street"});
     let quote = eventually("the place for pickup", async || {
         let (status, quote) = ask_quote(&shopper, &wanted).await.parts();

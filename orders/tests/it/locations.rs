@@ -8,7 +8,7 @@ use test_support::{Request, ServiceProcess, Staff, eventually, until};
 use super::{
     outage::stop,
     requests::{act, add_setting, ask_for, ask_quote},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with, new_guest},
     transitions::at_rest,
 };
 
@@ -225,8 +225,7 @@ async fn pick_up_places_come_before_markets_and_markets_before_the_region() {
         // The store is empty now.
         (Some("named"), "us-1"),
     ] {
-        let shopper = new_guest(&shop.orders);
-        shopper.fill(&[("LAMP", 1)]).await;
+        let shopper = guest_with(&shop.orders, &[("LAMP", 1)]).await;
         let wanted = json!({"delivery_address": {"country": "DE"}, "shipping_method": method});
         let quote = eventually("the new settings", async || {
             let (status, quote) = ask_quote(&shopper, &wanted).await.parts();
@@ -299,8 +298,7 @@ async fn a_count_does_not_sell_the_orders_again_that_wait_for_postgresql() {
     let orders = running.orders(None, &[]).await;
     let shop = Shop::of(running, orders);
     shop.buy(1).await;
-    let shopper = new_guest(&shop.orders);
-    shopper.fill(&[("LAMP", 2)]).await;
+    let shopper = guest_with(&shop.orders, &[("LAMP", 2)]).await;
     stop(&mut server);
     assert_eq!(shopper.check_out().await.0, 202);
     shop.count("eu-1", 5).await.expect(503).json();

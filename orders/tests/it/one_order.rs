@@ -6,7 +6,7 @@ use test_support::{Shopper, TestRedis, address, eventually, until};
 use super::{
     paying::problem,
     quotes::{buy, quote},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with, new_guest},
 };
 
 /// Units of each line.
@@ -27,8 +27,7 @@ async fn sold(running: &Running, sku: &str) -> u64 {
 #[tokio::test(flavor = "multi_thread")]
 async fn two_tabs_another_key_and_a_repetition_lead_to_the_same_order() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 2)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 2)]).await;
     let id = shopper.cart().await["id"].clone();
     let buy = |key: &str| shopper.checkout(json!({"cart_id": id})).key(key);
     let tabs = tokio::join!(buy("one"), buy("two"), buy("one"));
@@ -67,8 +66,7 @@ async fn a_reload_after_a_crash_finds_the_order_and_keeps_new_lines() {
     let mut dying = running
         .orders(Some("after-purchase"), &["--reconcile-after-ms", "3600000"])
         .await;
-    let shopper = new_guest(&dying);
-    shopper.fill(&[("LAMP", 2)]).await;
+    let shopper = guest_with(&dying, &[("LAMP", 2)]).await;
     assert!(
         shopper
             .checkout(json!({}))
@@ -111,8 +109,7 @@ async fn a_reload_after_a_crash_finds_the_order_and_keeps_new_lines() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_refused_cart_can_be_bought_with_fewer_lines_or_after_new_stock() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 101), ("MUG", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 101), ("MUG", 1)]).await;
     let first = shopper.cart().await["id"].clone();
     let refused = shopper.checkout(json!({"cart_id": first})).await.parts();
     assert_eq!(problem(&refused), (409, "insufficient-stock"));
@@ -209,8 +206,7 @@ async fn two_regions_sell_one_cart_once() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_retry_after_days_buys_nothing_again() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let mut redis = redis::Client::open(running.redis_url.as_str())
         .unwrap()
         .get_multiplexed_async_connection()
@@ -255,8 +251,7 @@ async fn a_retry_after_days_buys_nothing_again() {
 #[tokio::test(flavor = "multi_thread")]
 async fn other_terms_name_the_order_that_stands_only_to_its_owner() {
     let (running, orders) = Running::with_stock().await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let lamp = json!({"quote_id": quote(&shopper, "DE").await["quote_id"]});
     shopper.fill(&[("MUG", 1)]).await;
     let key = "0198f000-0000-7000-8000-000000000001";

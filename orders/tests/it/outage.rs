@@ -7,7 +7,7 @@ use serde_json::json;
 use sqlx::Executor;
 use test_support::{Client, eventually, until};
 
-use super::running::{Running, new_guest};
+use super::running::{Running, guest_with, new_guest};
 
 const PASSWORD: &str = "test";
 
@@ -43,8 +43,7 @@ async fn a_restart_while_postgresql_is_stopped_does_not_close_the_region() {
 
     // This waits until the new process is ready.
     let orders = running.orders(None, &[]).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("MUG", 2)]).await;
+    let shopper = guest_with(&orders, &[("MUG", 2)]).await;
     let (status, order) = shopper.check_out().await;
     assert_eq!(status, 202, "{order}");
 

@@ -1,11 +1,10 @@
 //! A shopper pays and closes the window while PostgreSQL is unavailable.
 
 use inventory_api::ReservationState;
-use serde_json::Value;
 use test_support::{Proxy, ServiceProcess, eventually};
 
 use super::{
-    paying::{LONG_MS, NEVER_MS, Shop, becomes, books_balance, problem},
+    paying::{LONG_MS, NEVER_MS, Shop, becomes, books_balance, page_of},
     payments::choose,
     quotes::{buy, quote},
     running::context,
@@ -24,19 +23,13 @@ pub(crate) async fn behind_proxy(shop: &mut Shop) -> (ServiceProcess, Proxy) {
     (orders, proxy)
 }
 
-pub(crate) fn page_of(answer: &(u16, Value)) -> &str {
-    let wanted = (402, "payment-action-required");
-    assert_eq!(problem(answer), wanted, "{}", answer.1);
-    answer.1["next_action"]["url"].as_str().unwrap()
-}
-
 async fn gets_the_order(shop: &Shop, orders: &ServiceProcess, proxy: &Proxy) {
     let ada = shop.shopper(orders, 1).await;
     let price = quote(&ada, "DE").await;
     let id = price["cart_id"].as_str().unwrap();
     let waiting = buy(&ada, &price).await;
     proxy.drop_packets();
-    choose(page_of(&waiting), "pm_card_visa").await;
+    choose(&page_of(&waiting), "pm_card_visa").await;
     becomes(&ada, id, "accepted").await;
     assert_eq!(shop.stage(id).await, "authorised");
     proxy.heal();
@@ -78,7 +71,7 @@ async fn a_payment_without_units_is_voided_only_when_postgresql_has_answered() {
     let released = inventory.reservation(&context(), hold).await.unwrap();
     assert_eq!(released.unwrap().state, ReservationState::Released);
     proxy.drop_packets();
-    choose(page_of(&waiting), "pm_card_visa").await;
+    choose(&page_of(&waiting), "pm_card_visa").await;
     eventually("the recovery to skip the payment", async || {
         let job = orders.run_job("payments").await;
         job["error"].as_str()?.contains(id).then_some(())

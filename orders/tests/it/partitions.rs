@@ -1,16 +1,8 @@
 //! Orders are stored in one partition for each month.
 
-use sqlx::{Connection, Executor, PgConnection, Row, SqlSafeStr};
+use sqlx::{Connection, Executor, PgConnection};
 
-use crate::database::migrated;
-
-async fn count(sql: &mut PgConnection, text: &'static str) -> i64 {
-    sqlx::query(text.into_sql_str())
-        .fetch_one(sql)
-        .await
-        .unwrap()
-        .get(0)
-}
+use crate::database::{count, migrated};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_order_without_a_partition_is_stored_and_moves_when_its_partition_is_created() {

@@ -9,7 +9,7 @@ use test_support::{ServiceProcess, Shopper, eventually, eventually_within, until
 use uuid::Uuid;
 
 use super::{
-    running::{Running, context, new_guest},
+    running::{Running, context, guest_with},
     sandbox::Sandbox,
 };
 
@@ -84,9 +84,7 @@ impl Shop {
 
     /// Returns a shopper with this number of lamps in the cart.
     pub(crate) async fn shopper(&self, orders: &ServiceProcess, units: u32) -> Shopper {
-        let shopper = new_guest(orders);
-        shopper.fill(&[("LAMP", units)]).await;
-        shopper
+        guest_with(orders, &[("LAMP", units)]).await
     }
 
     /// Buys one lamp from a process that crashes during the checkout. Returns the shopper and the
@@ -125,6 +123,13 @@ impl Shop {
 pub(crate) fn order_of(answer: &(u16, Value)) -> &str {
     assert_eq!(answer.0, 201, "{}", answer.1);
     answer.1["id"].as_str().unwrap()
+}
+
+/// The payment page to which a checkout sends the shopper.
+pub(crate) fn page_of(answer: &(u16, Value)) -> String {
+    let wanted = (402, "payment-action-required");
+    assert_eq!(problem(answer), wanted, "{}", answer.1);
+    answer.1["next_action"]["url"].as_str().unwrap().to_owned()
 }
 
 pub(crate) fn key() -> String {

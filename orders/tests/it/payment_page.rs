@@ -6,11 +6,11 @@ use test_support::{Client, ServiceProcess, Shopper, until};
 
 use super::{
     coupon_limits::write_winter,
-    paying::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, problem},
+    paying::{LONG_MS, NEVER_MS, Shop, books_balance, key, order_of, page_of, problem},
     payments::choose,
     quotes::{buy, quote, winter, with_code},
     requests::{add_setting, ask_quote, issue_card},
-    running::{Running, as_owner, new_account, new_guest},
+    running::{Running, as_owner, guest_with, new_account, new_guest},
     sign_in::join,
 };
 
@@ -21,16 +21,6 @@ async fn open(lamps: u32) -> (Shop, ServiceProcess) {
     shop.reconcile_after_ms = NEVER_MS;
     let orders = shop.orders(None).await;
     (shop, orders)
-}
-
-fn page_of(answer: &(u16, Value)) -> String {
-    assert_eq!(
-        problem(answer),
-        (402, "payment-action-required"),
-        "{}",
-        answer.1
-    );
-    answer.1["next_action"]["url"].as_str().unwrap().to_owned()
 }
 
 async fn is_open(page: &str) -> bool {
@@ -56,8 +46,7 @@ async fn gift_card(running: &Running, orders: &ServiceProcess) -> String {
 
 /// Deletes the coupon, and waits until prices lack it.
 async fn end_winter(orders: &ServiceProcess) {
-    let other = new_guest(orders);
-    other.fill(&[("LAMP", 1)]).await;
+    let other = guest_with(orders, &[("LAMP", 1)]).await;
     with_code(&other, "WINTER10").await;
     write_winter(orders, Method::DELETE, &json!({})).await;
     until("the coupon to end", async || {

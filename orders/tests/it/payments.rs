@@ -11,7 +11,7 @@ use super::{
         HOLD_MS, LONG_MS, NEVER_MS, Shop, becomes, books_balance, key, order_of, pay, problem,
         state,
     },
-    running::{Running, new_guest},
+    running::{Running, guest_with},
     sandbox::Sandbox,
 };
 
@@ -292,8 +292,7 @@ async fn a_provider_that_is_away_takes_nothing_and_holds_nothing_for_long() {
         orders,
     ) = Shop::open(1, HOLD_MS).await;
     drop(provider);
-    let ada = new_guest(&orders);
-    ada.fill(&[("LAMP", 1)]).await;
+    let ada = guest_with(&orders, &[("LAMP", 1)]).await;
     let first = key();
     assert_eq!(
         problem(&pay(&ada, &first, "pm_card_visa").await.unwrap()),

@@ -5,7 +5,7 @@ use test_support::{Client, ServiceProcess};
 
 use super::{
     requests::act,
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with},
 };
 
 const ADA: &str = "o'neil&ada@example.org";
@@ -16,8 +16,7 @@ const NOBODY: &str = "01a29a8c-1b4b-7376-904c-48052c036690";
 
 /// Returns the order of a new guest, as staff see it.
 async fn buy(orders: &ServiceProcess, contact: Value, is_closed: bool) -> Value {
-    let shopper = new_guest(orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(orders, &[("LAMP", 1)]).await;
     let checkout = shopper.checkout(json!({"contact": contact})).new_key();
     let order = checkout.await.expect(201).json();
     let id = order["id"].as_str().unwrap();
@@ -86,8 +85,7 @@ async fn the_event_of_an_order_says_that_its_shopper_wants_news() {
     let (running, orders) = Running::with_stock().await;
     let mut expected = Vec::new();
     for (header, in_event) in [("true", json!(true)), ("false", Value::Null)] {
-        let shopper = new_guest(&orders);
-        shopper.fill(&[("LAMP", 1)]).await;
+        let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
         let checkout = |value: &str| {
             let checkout = shopper.checkout(json!({"contact": {"email": ADA}}));
             checkout.new_key().header("wants-news", value)

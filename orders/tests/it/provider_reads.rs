@@ -6,8 +6,7 @@ use serde_json::Value;
 use test_support::{Client, ServiceProcess, TestRedis, eventually, until};
 
 use super::{
-    paid_and_left::page_of,
-    paying::{LONG_MS, Shop, key, order_of, pay},
+    paying::{LONG_MS, Shop, key, order_of, page_of, pay},
     payments::choose,
     quotes::{buy, quote},
     sandbox::Sandbox,
@@ -57,7 +56,7 @@ async fn in_us(shop: &Shop, redis: &TestRedis) -> ServiceProcess {
 async fn open_page(shop: &Shop, orders: &ServiceProcess) -> String {
     let ada = shop.shopper(orders, 1).await;
     let price: Value = quote(&ada, "DE").await;
-    page_of(&buy(&ada, &price).await).to_owned()
+    page_of(&buy(&ada, &price).await)
 }
 
 async fn until_sold(shop: &Shop, left: u64) {
@@ -95,7 +94,7 @@ async fn a_late_payment_is_voided_soon_after_a_restart() {
     let waiting = buy(&ada, &price).await;
     drop(orders);
     shop.running.until_holds_end("LAMP").await;
-    choose(page_of(&waiting), "pm_card_visa").await;
+    choose(&page_of(&waiting), "pm_card_visa").await;
     let _orders = shop.orders(None).await;
     let id = price["cart_id"].as_str().unwrap();
     shop.until_voided(id).await;

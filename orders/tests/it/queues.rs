@@ -32,7 +32,7 @@ async fn cancel_all(sold: &[(Shopper, String)]) {
 
 async fn until_each_is_refunded_once(shop: &Shop, sold: &[(Shopper, String)]) {
     let open = "order_effect where done_at is null";
-    until("the refunds", async || shop.running.count(open).await == 0).await;
+    shop.running.until_count(open, 0).await;
     for (_, order) in sold {
         let payments = shop.provider.payments(order).await;
         let payment = payments[0]["id"].as_str().unwrap();
@@ -85,7 +85,7 @@ mod nightly {
         let again = "update payment set state = 'authorised', attempts = 0, due_at = now()";
         shop.running.execute(again).await;
         let open = "payment where state <> 'captured'";
-        until("the captures", async || shop.running.count(open).await == 0).await;
+        shop.running.until_count(open, 0).await;
         let failed = "payment where attempts <> 1 or last_error is not null";
         assert_eq!(shop.running.count(failed).await, 0);
     }

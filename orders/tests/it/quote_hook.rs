@@ -17,7 +17,7 @@ use super::{
     paying::{LONG_MS, Shop},
     quotes::{winter, with_code},
     requests::{act, ask_quote, edit},
-    running::{Running, as_owner, as_seller, as_staff, metrics_of, new_guest},
+    running::{Running, as_owner, as_seller, as_staff, guest_with, metrics_of},
 };
 
 const LOCAL: &str = "--allow-private-webhooks";
@@ -110,12 +110,6 @@ fn manhattan() -> Value {
     json!({"delivery_address": new_york("10001")})
 }
 
-async fn with_lamp(orders: &ServiceProcess) -> Shopper {
-    let shopper = new_guest(orders);
-    shopper.fill(&[("LAMP", 1)]).await;
-    shopper
-}
-
 async fn quote(shopper: &Shopper, wanted: Value) -> Value {
     ask_quote(shopper, wanted).await.expect(200).json()
 }
@@ -132,7 +126,7 @@ async fn recorded(orders: &ServiceProcess, order: &Value) -> Value {
 #[tokio::test(flavor = "multi_thread")]
 async fn one_call_prices_every_choice_and_the_order_keeps_its_rates() {
     let (_running, orders, hook) = start().await;
-    let shopper = with_lamp(&orders).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     shopper.cart().await;
     let untyped = json!({"delivery_address": {"country": "US", "postal_code": ""}});
     let waiting = ask_quote(&shopper, untyped).await.expect(400);
@@ -191,7 +185,7 @@ async fn no_checkout_skips_the_rates_of_its_own_address() {
         Some(other_street),
     ];
     for (bought, address) in (0..).zip(quoted_for) {
-        let shopper = with_lamp(&orders).await;
+        let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
         let request = match address {
             Some(address) => {
                 accepting(&quote(&shopper, json!({"delivery_address": address})).await)
@@ -213,7 +207,7 @@ async fn no_checkout_skips_the_rates_of_its_own_address() {
     }
 
     // The cart also has the rates of Manhattan, but the id is that of a quote without tax.
-    let shopper = with_lamp(&orders).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     quote(&shopper, manhattan()).await;
     let untaxed = quote(&shopper, json!({"delivery_address": new_york("12207")})).await;
     shopper.checkout(accepting(&untaxed)).await.expect(409);
@@ -239,7 +233,7 @@ async fn a_failed_call_falls_back_or_refuses_and_shows_as_a_problem() {
         fixed(200, r#"{"tax_rates": {"lines": {"LAMP": -1}}}"#),
         fixed(200, &format!("{{}}{}", " ".repeat(64 * 1024))),
     ];
-    let shopper = with_lamp(&orders).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let mut fallback = Value::Null;
     for (earlier, failure) in failures.into_iter().enumerate() {
         hook.will(failure);
@@ -260,7 +254,7 @@ async fn a_failed_call_falls_back_or_refuses_and_shows_as_a_problem() {
     };
     until("the problem", async || has_problem().await).await;
 
-    let shopper = with_lamp(&orders).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let fallback = quote(&shopper, manhattan()).await;
     set(&orders, json!({"on_failure": "refuse"})).await;
     let refused = ask_quote(&shopper, manhattan()).await.expect(503);
@@ -276,7 +270,7 @@ async fn a_failed_call_falls_back_or_refuses_and_shows_as_a_problem() {
 #[tokio::test(flavor = "multi_thread")]
 async fn a_silent_hook_opens_the_circuit_breaker_until_it_answers() {
     let (running, orders, hook) = start().await;
-    let shopper = with_lamp(&orders).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     hook.will(Behavior::Silent);
 
     // A page in another region sends its quote in a batch, and again when that was too slow.
@@ -325,11 +319,11 @@ async fn a_repeated_checkout_needs_neither_rates_nor_the_hook() {
     let orders = shop.orders_with(None, &flags).await;
     let hook = Hook::of(&orders).await;
     set(&orders, json!({"on_failure": "refuse"})).await;
-    let paying = with_lamp(&orders).await;
+    let paying = guest_with(&orders, &[("LAMP", 1)]).await;
     let on_page = accepting(&quote(&paying, manhattan()).await);
     let held = paying.checkout(on_page.clone()).key("k").await;
     let held = held.expect(402).json();
-    let paid = with_lamp(&orders).await;
+    let paid = guest_with(&orders, &[("LAMP", 1)]).await;
     let mut by_card = accepting(&quote(&paid, manhattan()).await);
     by_card["payment_method"] = json!("pm_card_visa");
     let order = paid.checkout(by_card.clone()).key("k").await;
@@ -349,7 +343,7 @@ async fn a_repeated_checkout_needs_neither_rates_nor_the_hook() {
 #[tokio::test(flavor = "multi_thread")]
 async fn staff_and_assistants_get_the_rates_too() {
     let (running, orders, hook) = start().await;
-    with_lamp(&orders).await;
+    guest_with(&orders, &[("LAMP", 1)]).await;
     let owner = as_owner(&orders);
     let mut by_phone = json!({"delivery_address": new_york("10001"), "lines": [{"sku": "LAMP", "quantity": 1}], "shipping_method": "express"});
     let refused = owner.post("orders", &by_phone).key("first").await;
@@ -425,7 +419,7 @@ async fn only_those_who_manage_keys_set_the_hook_and_only_to_public_https() {
     set(&orders, json!({"url": url, "timeout_ms": 5_000})).await;
     let outdated = owner.patch("quote-hook", json!({"url": null})).if_match(0);
     outdated.await.expect(412);
-    let shopper = with_lamp(&orders).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     assert_eq!(
         quote(&shopper, manhattan()).await["rates_source"],
         "fallback"
@@ -457,7 +451,7 @@ async fn an_instance_that_starts_without_postgresql_knows_the_hook_and_both_secr
     stop(&mut server);
 
     let orders = running.orders(None, &[LOCAL]).await;
-    let shopper = with_lamp(&orders).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let quote = quote(&shopper, manhattan()).await;
     assert_eq!(quote["total"]["amount"], GROUND);
     let (headers, _) = hook.last();

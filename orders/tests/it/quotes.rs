@@ -7,17 +7,10 @@ use test_support::{ServiceProcess, Shopper, eventually};
 
 use super::{
     requests::{add_setting, ask_quote, edit, enter_code},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with, new_guest},
 };
 
 const GERMANY: &str = "DE";
-
-async fn start() -> (Running, ServiceProcess) {
-    let running = Running::start().await;
-    running.receive("LAMP", "eu-1", 100).await;
-    let orders = running.orders(None, &[]).await;
-    (running, orders)
-}
 
 /// Ten percent off the order, `uses` times.
 pub(crate) async fn winter(orders: &ServiceProcess, uses: u32) {
@@ -51,7 +44,7 @@ pub(crate) async fn buy(shopper: &Shopper, quote: &Value) -> (u16, Value) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_coupon_works_as_often_as_the_merchant_allows() {
-    let (running, orders) = start().await;
+    let (running, orders) = Running::with_lamps(100).await;
     winter(&orders, 1).await;
     let shoppers = [(); 2].map(|()| new_guest(&orders));
     let mut quotes = Vec::new();
@@ -86,10 +79,9 @@ async fn a_coupon_works_as_often_as_the_merchant_allows() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_repeated_checkout_finds_the_order_that_took_the_last_coupon() {
-    let (running, mut orders) = start().await;
+    let (running, mut orders) = Running::with_lamps(100).await;
     winter(&orders, 1).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     with_code(&shopper, "WINTER10").await;
     let quote = quote(&shopper, GERMANY).await;
     orders.kill();
@@ -117,9 +109,8 @@ async fn a_repeated_checkout_finds_the_order_that_took_the_last_coupon() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_quote_is_the_price() {
-    let (_running, orders) = start().await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let (_running, orders) = Running::with_lamps(100).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let express = json!({"id": "express", "currency": quote(&shopper, GERMANY).await["total"]["currency"], "rates": [{"price": 495}]});
     add_setting(&orders, "shipping", &express).await;
     orders.settle().await;
@@ -142,13 +133,12 @@ async fn the_quote_is_the_price() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn each_spelling_of_a_state_has_its_tax() {
-    let (_running, orders) = start().await;
+    let (_running, orders) = Running::with_lamps(100).await;
     let tax =
         json!({"id": "ca", "country": "US", "region": "california", "rates": {"standard": 72_500}});
     let stored = add_setting(&orders, "taxes", &tax).await;
     assert_eq!(stored["region"], "CA");
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let at = async |region: &str| {
         let place = json!({"delivery_address": {"country": "US", "region": region}});
         ask_quote(&shopper, &place).await.parts()
@@ -175,9 +165,8 @@ async fn each_spelling_of_a_state_has_its_tax() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn staff_correct_a_state_if_the_price_stays_the_same() {
-    let (running, orders) = start().await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let (running, orders) = Running::with_lamps(100).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let quoted = async |region: &str| {
         let place = json!({"delivery_address": {"country": "US", "region": region}});
         ask_quote(&shopper, &place).await.json()
@@ -237,8 +226,7 @@ async fn a_quote_never_leaves_out_a_gift_card_whose_balance_is_unreadable() {
     let card = as_owner(&orders).command("gift-cards", card).await;
     let sku = format!("giftcard:{}", card["id"].as_str().unwrap());
     assert_eq!(running.stock(&sku).await.on_hand(), 500);
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     with_code(&shopper, card["code"].as_str().unwrap()).await;
 
     *LOST.lock().unwrap() = Some("giftcard");
@@ -257,7 +245,7 @@ async fn a_quote_never_leaves_out_a_gift_card_whose_balance_is_unreadable() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn two_orders_never_spend_the_same_money_of_a_gift_card() {
-    let (_running, orders) = start().await;
+    let (_running, orders) = Running::with_lamps(100).await;
     let shoppers = [(); 2].map(|()| new_guest(&orders));
     for shopper in &shoppers {
         shopper.fill(&[("LAMP", 1)]).await;

@@ -10,7 +10,7 @@ use super::{
     quotes::with_code,
     refunds::given_back,
     requests::{act, ask_for, ask_quote, edit, issue_card},
-    running::{Running, as_owner, as_staff, new_guest},
+    running::{Running, as_owner, as_staff, guest_with, new_guest},
     transitions::at_rest,
     ways_to_pay::{buy, dollars, open, quote},
 };
@@ -59,8 +59,7 @@ async fn shipping_goes_back_when_only_a_service_remains() {
         "variants": {"COURSE": {"price": dollars(6_000), "no_shipping": true}}});
     running.merchant.post("products", course).await.expect(201);
     running.receive("COURSE", "eu-1", 5).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("COURSE", 1), ("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("COURSE", 1), ("LAMP", 1)]).await;
     let order = buy(&shopper, &super::quotes::quote(&shopper, "DE").await).await;
     let id = order["id"].as_str().unwrap();
     let open = staff.read(&format!("orders/{id}")).await;
@@ -211,10 +210,9 @@ async fn refund_at_provider(shop: &Shop, id: &str, amount: i64) {
 
 /// Waits until the shop has followed the order's money, and the inventory has followed the cards.
 async fn until_spendable(running: &Running, orders: &ServiceProcess, card: &str, cents: u64) {
-    until("the digital goods", async || {
-        running.count("provision where done_at is null").await == 0
-    })
-    .await;
+    running
+        .until_count("provision where done_at is null", 0)
+        .await;
     until("the balance of the card", async || {
         orders.run_job("gift-cards").await;
         running.stock(&format!("giftcard:{card}")).await.available() == cents
@@ -238,8 +236,7 @@ async fn gift_cards_and_downloads_stop_with_a_reversed_payment_and_work_once_it_
     let upload = staff.post("stock/BOOK/file?name=book.json", "text");
     upload.await.expect_success();
     running.until_for_sale("BOOK").await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("BOOK", 1), ("CARD", 1)]).await;
+    let shopper = guest_with(&orders, &[("BOOK", 1), ("CARD", 1)]).await;
     let order = buy(&shopper, &quote(&shopper, "bank_transfer", None).await).await;
     let id = order["id"].as_str().unwrap();
     let record = async || {
@@ -294,8 +291,7 @@ async fn a_refund_at_the_provider_blocks_a_sold_card_until_staff_record_it() {
     shop.provider.tell(&orders).await;
     let staff = as_owner(&orders);
     shop.running.sell("CARD", "gift_card", 5_000, None).await;
-    let buyer = new_guest(&orders);
-    buyer.fill(&[("CARD", 1)]).await;
+    let buyer = guest_with(&orders, &[("CARD", 1)]).await;
     let bought = pay(&buyer, &key(), "pm_card_visa").await.unwrap();
     let id = order_of(&bought);
     let digital = eventually("the code", async || {
@@ -370,8 +366,7 @@ async fn the_fee_is_on_the_credit_note_of_the_refund_that_has_it() {
 async fn a_partly_paid_order_gets_back_what_came() {
     let (_running, orders) = open(&json!({"bank_transfer": {"is_on": true, "days": 7}})).await;
     let staff = as_owner(&orders);
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 2)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 2)]).await;
     let order = buy(&shopper, &quote(&shopper, "bank_transfer", None).await).await;
     let id = order["id"].as_str().unwrap();
     let some = act(&staff, id, "pay", json!({"amount": dollars(2_500)}));
@@ -414,10 +409,9 @@ async fn a_credit_note_that_differs_from_its_refund_gets_no_number() {
             .to_string()
             .contains("differs from its refund")
     );
-    until("the postponed credit note", async || {
-        running.count("document_due where try_after > now()").await == 1
-    })
-    .await;
+    running
+        .until_count("document_due where try_after > now()", 1)
+        .await;
     assert_eq!(
         running.count("document where kind = 'credit_note'").await,
         1
@@ -430,8 +424,7 @@ async fn a_lost_dispute_blocks_a_sold_card_and_counts_as_its_refund() {
     shop.provider.tell(&orders).await;
     let staff = as_owner(&orders);
     shop.running.sell("CARD", "gift_card", 5_000, None).await;
-    let buyer = new_guest(&orders);
-    buyer.fill(&[("CARD", 1)]).await;
+    let buyer = guest_with(&orders, &[("CARD", 1)]).await;
     let bought = pay(&buyer, &key(), "pm_card_createDispute").await.unwrap();
     let id = order_of(&bought);
     let digital = eventually("the code", async || {

@@ -5,13 +5,13 @@ use serde_json::{Value, json};
 use test_support::{ServiceProcess, Shopper, Staff, eventually, until};
 
 use super::{
-    paid_and_left::{behind_proxy, page_of},
-    paying::{LONG_MS, Shop, key, order_of, pay, problem},
+    paid_and_left::behind_proxy,
+    paying::{LONG_MS, Shop, key, order_of, page_of, pay, problem},
     payments::choose,
     quotes::{buy, quote, with_code},
     refunds::given_back,
     requests::{act, ask_for},
-    running::{as_owner, new_guest},
+    running::{as_owner, guest_with},
     transitions::at_rest,
 };
 
@@ -27,8 +27,7 @@ struct Sold {
 async fn open() -> (Shop, ServiceProcess, Sold) {
     let (shop, orders) = Shop::open(100, LONG_MS).await;
     shop.running.sell("CARD", "gift_card", 2_500, None).await;
-    let buyer = new_guest(&orders);
-    buyer.fill(&[("CARD", 1)]).await;
+    let buyer = guest_with(&orders, &[("CARD", 1)]).await;
     let bought = pay(&buyer, &key(), "pm_card_visa").await.unwrap();
     let order = order_of(&bought).to_owned();
     let code = eventually("the code", async || {
@@ -165,7 +164,7 @@ async fn a_blocked_card_has_no_hold_and_no_stock_until_it_is_allowed_again() {
     let waiting = buy(&second, &price).await;
     assert_eq!(card.set_blocked(&orders, true).await, 500);
     assert_eq!(card.spendable(&shop).await, 0);
-    choose(page_of(&waiting), "pm_card_visa").await;
+    choose(&page_of(&waiting), "pm_card_visa").await;
     shop.until_voided(price["cart_id"].as_str().unwrap()).await;
 
     let id = order_of(&bought);

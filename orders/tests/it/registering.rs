@@ -40,9 +40,7 @@ async fn sees(shopper: &Shopper) -> (usize, usize) {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn an_address_opens_nothing_and_a_session_keeps_its_things() {
-    let running = Running::start().await;
-    running.receive("LAMP", "eu-1", 10).await;
-    let orders = running.orders(None, &[]).await;
+    let (_running, orders) = Running::with_lamps(10).await;
     let guest = new_guest(&orders);
     let email = address();
     let order = guest.buy(&[("LAMP", 1)]).await;

@@ -42,3 +42,9 @@ pub(crate) async fn edit(staff: &Staff, path: &str, patch: Value) -> Reply {
     let seen = staff.read(path).await;
     staff.patch(path, patch).if_match(&seen["version"]).await
 }
+
+/// One field of each item of a list.
+pub(crate) fn each(list: &Value, pointer: &str) -> Value {
+    let field = |one: &Value| one.pointer(pointer).cloned().unwrap_or_default();
+    list.as_array().unwrap().iter().map(field).collect()
+}

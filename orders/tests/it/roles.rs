@@ -6,7 +6,7 @@ use test_support::{Client, eventually};
 
 use super::{
     digital::sell_keys_and_cards,
-    running::{Running, as_owner, as_staff, new_guest},
+    running::{Running, as_owner, as_staff, guest_with},
 };
 
 const SUPPORT: &[Permission] = &[Orders, Sales, Sell, Refunds, Reviews, Customers, Messages];
@@ -19,8 +19,7 @@ async fn what_staff_know_of_an_order_does_not_lead_to_its_gift_card() {
     let orders = running.orders(None, &[]).await;
     let owner = as_owner(&orders);
     sell_keys_and_cards(&running, &orders).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("CARD", 1)]).await;
+    let shopper = guest_with(&orders, &[("CARD", 1)]).await;
     let contact = json!({"email": "ada@example.org"});
     let checkout = shopper.checkout(json!({"contact": contact}));
     let order = checkout.key("k").await.expect(201).json();

@@ -60,6 +60,13 @@ pub(crate) fn new_guest(orders: &ServiceProcess) -> Shopper {
     Shopper::new(orders.http, guest_token())
 }
 
+/// A new guest whose cart has these units.
+pub(crate) async fn guest_with(orders: &ServiceProcess, lines: &[(&str, u32)]) -> Shopper {
+    let shopper = new_guest(orders);
+    shopper.fill(lines).await;
+    shopper
+}
+
 /// A signed-in shopper of `eu`.
 pub(crate) fn new_account(orders: &ServiceProcess) -> Shopper {
     let account = ShopperId::new(Uuid::now_v7());
@@ -266,6 +273,14 @@ impl Running {
         (running, orders)
     }
 
+    /// Starts everything, with this many lamps in stock.
+    pub(crate) async fn with_lamps(units: u32) -> (Self, ServiceProcess) {
+        let running = Self::start().await;
+        running.receive("LAMP", "eu-1", units).await;
+        let orders = running.orders(None, &[]).await;
+        (running, orders)
+    }
+
     /// Starts a process of `orders` in `eu` and waits until it is ready, or until an armed fault
     /// point ended it.
     pub(crate) async fn orders(&self, fault: Option<&str>, more: &[&str]) -> ServiceProcess {
@@ -388,6 +403,12 @@ impl Running {
     pub(crate) async fn count(&self, rows: &str) -> i64 {
         let count = sqlx::query_scalar(AssertSqlSafe(format!("select count(*) from {rows}")));
         count.fetch_one(&mut self.sql().await).await.unwrap()
+    }
+
+    /// Waits until [`Self::count`] is this number.
+    pub(crate) async fn until_count(&self, rows: &str, wanted: i64) {
+        let what = format!("{wanted} rows of {rows}");
+        until(&what, async || saw(self.count(rows).await) == wanted).await;
     }
 
     pub(crate) fn outbox_command(&self, arguments: &[&str]) -> Command {

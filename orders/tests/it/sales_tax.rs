@@ -8,7 +8,7 @@ use test_support::{Reply, ServiceProcess, Staff, eventually};
 use super::{
     outage::stop,
     requests::{act, add_setting, ask_quote, edit},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with},
 };
 
 const HEADER: &str = "State,ZipCode,TaxRegionName,EstimatedCombinedRate";
@@ -246,8 +246,7 @@ mod nightly {
         stop(&mut server);
 
         let orders = running.orders(None, &[]).await;
-        let shopper = new_guest(&orders);
-        shopper.fill(&[("LAMP", 1)]).await;
+        let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
         let to = json!({"delivery_address": address("TX", "78701")});
         let quote = eventually("a quote", async || {
             let (status, quote) = ask_quote(&shopper, &to).await.parts();

@@ -8,7 +8,7 @@ use test_support::{Client, ServiceProcess, TestRedis, eventually, tools::succeed
 use super::{
     paying::{LONG_MS, Shop, key, order_of, pay, problem},
     requests::act,
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with},
 };
 
 /// Nothing listens there.
@@ -20,8 +20,7 @@ async fn cannot_sell(orders: &ServiceProcess) -> Value {
 }
 
 async fn check_out(orders: &ServiceProcess) -> (u16, Value) {
-    let shopper = new_guest(orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(orders, &[("LAMP", 1)]).await;
     shopper.check_out().await
 }
 

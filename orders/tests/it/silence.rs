@@ -9,7 +9,7 @@ use storefront_service::database::{Pool, PoolLimits, ReturnLimit, service_pool};
 use test_support::{Client, Proxy, ServiceProcess, Shopper, eventually, until};
 use tokio::{sync::Semaphore, time::timeout};
 
-use super::running::{Running, new_guest};
+use super::running::{Running, guest_with, new_guest};
 
 /// Concurrent requests. This is more than an instance has connections to PostgreSQL.
 const REQUESTS: usize = 40;
@@ -80,10 +80,7 @@ async fn after_a_network_failure_orders_are_recorded_and_the_pool_has_all_its_co
     new_guest(&orders).fill(&[("LAMP", 1)]).await;
     proxy.heal();
 
-    until("the order to be recorded", async || {
-        running.count("shop_order").await == 2
-    })
-    .await;
+    running.until_count("shop_order", 2).await;
     eventually("a checkout that PostgreSQL records at once", async || {
         shopper
             .post("/v1/cart/add", json!({"sku": "LAMP", "quantity": 1}))
@@ -109,8 +106,7 @@ async fn a_region_without_postgresql_and_the_inventory_keeps_its_carts() {
     // Nothing listens on this port.
     running.inventory_address = "127.0.0.1:1".to_owned();
     let orders = running.orders(None, &[]).await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     proxy.drop_packets();
     let line = json!({"sku": "LAMP", "quantity": 1});
     let (status, cart) = shopper.post("/v1/cart/add", &line).await.parts();

@@ -8,7 +8,7 @@ use super::{
     integrations::assert_adds_up,
     paying::{LONG_MS, Shop, order_of},
     refunds::given_back,
-    requests::{ask_quote, edit},
+    requests::{ask_quote, each, edit},
     running::{as_owner, as_seller, new_guest},
 };
 
@@ -120,12 +120,6 @@ impl Market {
         })
         .await;
     }
-}
-
-/// One field of each element of a list.
-fn each(list: &Value, pointer: &str) -> Value {
-    let field = |one: &Value| one.pointer(pointer).cloned().unwrap_or_default();
-    list.as_array().unwrap().iter().map(field).collect()
 }
 
 #[tokio::test(flavor = "multi_thread")]

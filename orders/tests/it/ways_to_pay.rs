@@ -7,7 +7,7 @@ use uuid::Uuid;
 use super::{
     paying::{LONG_MS, Shop},
     requests::{act, add_setting, ask_for, ask_quote},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with, new_guest},
     schemas::validate,
     transitions::at_rest,
 };
@@ -178,8 +178,7 @@ async fn without_money_in_time_the_units_return_and_late_money_goes_back() {
     let staff = as_owner(&orders);
     let mut ids = Vec::new();
     for way in ["bank_transfer", "invoice"] {
-        let shopper = new_guest(&orders);
-        shopper.fill(&[("LAMP", 3)]).await;
+        let shopper = guest_with(&orders, &[("LAMP", 3)]).await;
         let order = buy(&shopper, &quote(&shopper, way, None).await).await;
         ids.push(order["id"].as_str().unwrap().to_owned());
     }

@@ -6,7 +6,7 @@ use test_support::eventually;
 use super::{
     paying::problem,
     requests::{act, ask_for, ask_quote, edit},
-    running::{Running, as_owner, new_guest},
+    running::{Running, as_owner, guest_with, new_guest},
     schemas::validate,
     transitions::at_rest,
 };
@@ -158,8 +158,7 @@ async fn a_shopper_cannot_cancel_what_is_made_to_measure() {
     running.receive("CURTAIN", "eu-1", 5).await;
     let buy = async |lines: &[(&str, u32)]| {
         let shopper = eventually("the product without the right", async || {
-            let shopper = new_guest(&orders);
-            shopper.fill(lines).await;
+            let shopper = guest_with(&orders, lines).await;
             let wanted = json!({"delivery_address": {"country": "DE"}});
             let quote = ask_quote(&shopper, &wanted).await.json();
             (quote["lines"][0]["no_withdrawal"] == true).then_some(shopper)

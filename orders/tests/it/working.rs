@@ -4,7 +4,7 @@
 use serde_json::json;
 use test_support::{Shopper, until};
 
-use super::running::{Running, metrics_of, new_guest};
+use super::running::{Running, guest_with, metrics_of};
 
 /// The first key of the advisory locks on orders that an instance is recording.
 const LOCK_KIND: i32 = 0x7265_636F;
@@ -19,8 +19,7 @@ async fn unrecorded_order(running: &Running) -> String {
     let mut orders = running
         .orders(Some("after-purchase"), &["--reconcile-after-ms", "3600000"])
         .await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let request = shopper.checkout(json!({})).new_key();
     assert!(request.try_send().await.is_err(), "the instance died");
     orders.crashed().await;
@@ -92,10 +91,7 @@ async fn an_order_that_postgresql_refuses_delays_no_other_and_is_not_lost() {
         .await;
     let mut shoppers = Vec::new();
     for nth in 0..12 {
-        let shopper = new_guest(&orders);
-        shopper
-            .fill(&[("LAMP", if nth == 5 { 3 } else { 1 })])
-            .await;
+        let shopper = guest_with(&orders, &[("LAMP", if nth == 5 { 3 } else { 1 })]).await;
         shoppers.push(shopper);
     }
     // Send the checkouts concurrently, so that several orders share an SQL commit with the bad one.

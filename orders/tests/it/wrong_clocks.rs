@@ -7,7 +7,7 @@ use time::{Duration, OffsetDateTime};
 use super::{
     nodes::Nodes,
     rewind::{copy, reconcile, until_acknowledged},
-    running::{Running, context, new_guest},
+    running::{Running, context, guest_with, new_guest},
 };
 
 #[tokio::test(flavor = "multi_thread")]
@@ -16,20 +16,15 @@ async fn while_the_logs_clock_is_ahead_orders_are_recovered_and_shoppers_buy_aga
     let _nodes = Nodes::start(&mut running, 1).await;
     Nodes::jump_ahead_and_back(&running).await;
     let mut crashing = running.orders(Some("after-purchase"), &[]).await;
-    let shopper = new_guest(&crashing);
-    shopper.fill(&[("LAMP", 1)]).await;
+    let shopper = guest_with(&crashing, &[("LAMP", 1)]).await;
     let checkout = shopper.checkout(json!({})).new_key();
     assert!(checkout.try_send().await.is_err());
     crashing.crashed().await;
     assert_eq!(running.count("shop_order").await, 0);
 
     let orders = running.orders(None, &[]).await;
-    until("the recovery", async || {
-        running.count("shop_order").await == 1
-    })
-    .await;
-    let shopper = new_guest(&orders);
-    shopper.fill(&[("LAMP", 1)]).await;
+    running.until_count("shop_order", 1).await;
+    let shopper = guest_with(&orders, &[("LAMP", 1)]).await;
     let outdated = shopper.checkout(json!({"quote_id": "outdated"}));
     outdated.key("k").await.expect(409).has("price-changed");
     shopper.cart().await;
@@ -55,10 +50,7 @@ async fn a_snapshot_from_the_future_does_not_put_later_sales_on_sale_again() {
     let orders = running.orders(None, &[]).await;
     running.execute("select pg_current_xact_id()").await;
     let checkpoint = "rewind_guard where checked_until > (select max(recorded_at) from shop_order)";
-    until("a later checkpoint", async || {
-        running.count(checkpoint).await == 1
-    })
-    .await;
+    running.until_count(checkpoint, 1).await;
     orders.run_job("rewind").await;
     reconcile(&running).await;
     assert_eq!(running.stock("LAMP").await.available(), 3);

@@ -16,7 +16,7 @@ use crate::{
     outage::stop,
     requests::{act, edit},
     rewind::until_acknowledged,
-    running::{Running, as_owner, as_staff, new_guest},
+    running::{Running, as_owner, as_staff, guest_with, new_guest},
 };
 
 const PASSWORD: &str = "test";
@@ -130,8 +130,7 @@ mod nightly {
         let orders = running.orders(None, &[]).await;
         let owner = as_owner(&orders);
         let buy = async || {
-            let shopper = new_guest(&orders);
-            shopper.fill(&[("MUG", 1)]).await;
+            let shopper = guest_with(&orders, &[("MUG", 1)]).await;
             let order = shopper.checkout(json!({})).new_key().await.expect_success();
             order.json()["id"].as_str().unwrap().to_owned()
         };

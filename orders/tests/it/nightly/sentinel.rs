@@ -6,7 +6,7 @@ use local_servers::{free_port, guarded};
 use redis::FromRedisValue;
 use test_support::{Proxy, Shopper, TestRedis, TestServer, eventually};
 
-use crate::running::{Running, new_guest};
+use crate::running::{Running, guest_with};
 
 async fn ask<T: FromRedisValue>(port: u16, command: &str) -> Option<T> {
     let url = format!("redis://127.0.0.1:{port}");
@@ -84,8 +84,7 @@ async fn carts_and_events_survive_a_planned_failover_and_a_crash() {
     }
     let orders = running.orders(None, &[]).await;
 
-    let ann = new_guest(&orders);
-    ann.fill(&[("MUG", 1)]).await;
+    let ann = guest_with(&orders, &[("MUG", 1)]).await;
     let failover = async || ask::<()>(sentinel, "SENTINEL FAILOVER shop").await;
     eventually("Sentinel to know the replica", failover).await;
     follows(first.port).await;
@@ -93,8 +92,7 @@ async fn carts_and_events_survive_a_planned_failover_and_a_crash() {
     ann.fill(&[("LAMP", 1)]).await;
     buys_its_cart(&running, &ann, "after the planned failover").await;
 
-    let bob = new_guest(&orders);
-    bob.fill(&[("MUG", 1)]).await;
+    let bob = guest_with(&orders, &[("MUG", 1)]).await;
     // A crash loses the changes of the last half second.
     eventually("PostgreSQL to have the cart", async || {
         let unsaved: u8 = ask(second.port, "EXISTS carts-unsaved").await?;

@@ -29,8 +29,7 @@ async fn redeem_and_rewind(shop: &mut Shop, orders: ServiceProcess, url: String)
     let running = &shop.running;
     let has_loss = async || running.count("database_loss").await > 0;
     until("the comparison", has_loss).await;
-    let are_held = async || running.count("order_to_hold").await == 0;
-    until("the holds", are_held).await;
+    running.until_count("order_to_hold", 0).await;
     orders
 }
 

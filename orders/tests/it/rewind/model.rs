@@ -17,7 +17,7 @@ use crate::{
     quotes::with_code,
     refunds::given_back,
     requests::{act, issue_card},
-    running::{as_owner, new_guest},
+    running::{as_owner, guest_with},
     transitions::at_rest,
 };
 
@@ -140,8 +140,7 @@ impl World {
     }
 
     async fn buy_key(&mut self) -> Value {
-        let shopper = new_guest(&self.process);
-        shopper.fill(&[("KEY", 1)]).await;
+        let shopper = guest_with(&self.process, &[("KEY", 1)]).await;
         let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
         let key = super::key_of(&shopper, order_of(&bought)).await;
         assert!(!self.keys.contains(&key), "{key} was sold twice");
@@ -262,8 +261,7 @@ impl World {
         let running = &self.shop.running;
         let has_loss = async || running.count("database_loss").await > 0;
         until("the comparison", has_loss).await;
-        let are_held = async || running.count("order_to_hold").await == 0;
-        until("the holds", are_held).await;
+        running.until_count("order_to_hold", 0).await;
         let (code, listed) = resume(running, &[]);
         assert_eq!(code, Some(4));
         listed
@@ -335,8 +333,7 @@ async fn after_a_loss_in_both_stores_the_shop_waits_for_an_operator() {
         error.contains("no store knows what happened from"),
         "{error}"
     );
-    let shopper = new_guest(&world.process);
-    shopper.fill(&[("KEY", 1)]).await;
+    let shopper = guest_with(&world.process, &[("KEY", 1)]).await;
     let refused = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
     assert!(refused.0 >= 500, "{refused:?}");
     for work in before
@@ -407,16 +404,14 @@ mod nightly {
         world.process.kill();
         let old_database = copy(&world.shop.running).await;
         world.process = world.shop.orders(None).await;
-        let shopper = new_guest(&world.process);
-        shopper.fill(&[("KEY", 1)]).await;
+        let shopper = guest_with(&world.process, &[("KEY", 1)]).await;
         let bought = pay(&shopper, &key(), "pm_card_visa").await.unwrap();
         crate::rewind::until_acknowledged(&world.shop.running, order_of(&bought)).await;
         world.process.kill();
         world.shop.running.database_url = old_database;
         world.process = world.shop.orders(None).await;
         let running = &world.shop.running;
-        let has_second_loss = async || running.count("database_loss").await == 2;
-        until("the second comparison", has_second_loss).await;
+        running.until_count("database_loss", 2).await;
         world.until_held().await;
         for order in before.books.orders.keys() {
             let shown = world.staff().read(&format!("orders/{order}")).await;

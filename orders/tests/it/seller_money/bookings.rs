@@ -5,10 +5,10 @@ use sqlx::Executor;
 use test_support::{eventually, until};
 use time::OffsetDateTime;
 
-use super::books::{Books, CUP, OIL, OWNER, VASE, each, euros, month_of};
+use super::books::{Books, CUP, OIL, OWNER, VASE, euros, month_of};
 use crate::{
     quotes::with_code,
-    requests::{ask_quote, edit},
+    requests::{ask_quote, each, edit},
 };
 
 const ACCOUNTS: [&str; 8] = [

@@ -9,8 +9,8 @@ use time::OffsetDateTime;
 
 use crate::{
     paying::{LONG_MS, Shop, order_of},
-    requests::{ask_quote, edit},
-    running::{as_owner, as_seller, new_guest},
+    requests::{ask_quote, each, edit},
+    running::{as_owner, as_seller, guest_with},
 };
 
 /// 60.00, from the shop.
@@ -35,12 +35,6 @@ pub(super) struct Books {
 
 pub(super) fn euros(amount: i64) -> Value {
     json!({"amount": amount, "currency": "EUR"})
-}
-
-/// One field of each element of a list.
-pub(super) fn each(list: &Value, pointer: &str) -> Value {
-    let field = |one: &Value| one.pointer(pointer).cloned().unwrap_or_default();
-    list.as_array().unwrap().iter().map(field).collect()
 }
 
 /// On the clocks of the shop, which follows Germany.
@@ -139,9 +133,7 @@ impl Books {
     }
 
     pub(super) async fn shopper(&self, lines: &[(&str, u32)]) -> Shopper {
-        let shopper = new_guest(&self.orders);
-        shopper.fill(lines).await;
-        shopper
+        guest_with(&self.orders, lines).await
     }
 
     /// Buys the cart, and returns the id of the paid order. Its money is available at once.

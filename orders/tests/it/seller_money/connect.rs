@@ -7,8 +7,11 @@ use sha2::Sha256;
 use test_support::{Client, eventually, until};
 use time::OffsetDateTime;
 
-use super::books::{Books, CUP, OIL, each, euros};
-use crate::sandbox::{BOOK, CONNECT_SECRET};
+use super::books::{Books, CUP, OIL, euros};
+use crate::{
+    requests::each,
+    sandbox::{BOOK, CONNECT_SECRET},
+};
 
 const BACK: &str = "http://localhost/balances";
 

@@ -5,8 +5,8 @@ use test_support::{Client, eventually};
 use time::{Duration, OffsetDateTime};
 use uuid::Uuid;
 
-use super::books::{Books, CUP, OIL, OWNER, VASE, each, euros, month_of};
-use crate::requests::{ask_quote, edit, enter_code};
+use super::books::{Books, CUP, OIL, OWNER, VASE, euros, month_of};
+use crate::requests::{ask_quote, each, edit, enter_code};
 
 /// The numbers of the documents on a page, and those that they correct.
 fn numbers(page: &str) -> Vec<&str> {

@@ -4,11 +4,11 @@ use serde_json::{Value, json};
 use test_support::until;
 
 use super::{
-    books::{Books, CUP, IBAN, OIL, OWNER, each, euros},
+    books::{Books, CUP, IBAN, OIL, OWNER, euros},
     connect::{payout, sign_up, transfers},
     documents::document,
 };
-use crate::requests::edit;
+use crate::requests::{each, edit};
 
 /// Both sellers have an IBAN that counts.
 async fn open() -> Books {
@@ -185,10 +185,7 @@ async fn stripe_gets_no_transfer_for_a_blocked_seller() {
     assert_eq!(books.money_of("oilmill").await["stripe"], "ready");
     books.owner.command("payouts/transfers", json!({})).await;
     let is_over = "ledger_account where seller = 'oilmill' and next_transfer_at > now()";
-    until("the daily transfer", async || {
-        books.shop.running.count(is_over).await == 1
-    })
-    .await;
+    books.shop.running.until_count(is_over, 1).await;
     assert_eq!(books.oilmill.read("payouts").await["items"], json!([]));
 
     // This payout was planned just before the block.

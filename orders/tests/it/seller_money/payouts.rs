@@ -10,8 +10,8 @@ use test_support::{
     until,
 };
 
-use super::books::{Books, CUP, IBAN, OIL, OWNER, each, euros};
-use crate::requests::edit;
+use super::books::{Books, CUP, IBAN, OIL, OWNER, euros};
+use crate::requests::{each, edit};
 
 const SHOP_IBAN: &str = "AT611904300234573201";
 
