@@ -71,11 +71,8 @@ async fn a_message_survives_an_outage_and_a_crash() {
     let first = running.notifications("eu").await;
     let order = running.order(email(ADA));
     running.publish("order-placed", &order, 1).await;
-    let mut sql = running.sql().await;
     until("the start of a delivery", async || {
-        let query = sqlx::query_scalar("select count(*) from message where attempts > 0");
-        let count: i64 = query.fetch_one(&mut sql).await.unwrap();
-        count > 0
+        running.count("message where attempts > 0").await > 0
     })
     .await;
     drop(first);
@@ -117,11 +114,7 @@ async fn only_a_missing_mailbox_ends_the_messages_to_an_address() {
         assert_eq!(running.received(address).await.len(), 1, "{address}");
     }
     let blocked = "select address from blocked_address order by address collate \"C\"";
-    let blocked: Vec<String> = sqlx::query_scalar(blocked)
-        .fetch_all(&mut running.sql().await)
-        .await
-        .unwrap();
-    assert_eq!(blocked, MISSING);
+    assert_eq!(running.column(blocked).await, MISSING);
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -87,12 +87,7 @@ async fn nobody_confirms_or_floods_the_address_of_a_stranger() {
     enter(&shop, "1", email(ADA)).await;
     enter(&shop, "2", email(ADA)).await;
     let message = running.first(ADA).await;
-    let mut sql = running.sql().await;
-    let messages = "select count(*) from message where kind = 'newsletter'";
-    let messages: i64 = sqlx::query_scalar(messages)
-        .fetch_one(&mut sql)
-        .await
-        .unwrap();
+    let messages = running.count("message where kind = 'newsletter'").await;
     assert_eq!(messages, 1, "the second message came too early");
 
     // The link that stops the newsletter does not confirm the address.
@@ -139,9 +134,7 @@ async fn an_owner_who_says_no_is_not_asked_again() {
             .await
             .unwrap();
         enter(&shop, "1", email(ADA)).await;
-        let count = "select count(*) from message where kind = 'newsletter'";
-        let count = sqlx::query_scalar::<_, i64>(count);
-        count.fetch_one(&mut sql).await.unwrap()
+        running.count("message where kind = 'newsletter'").await
     };
     assert_eq!(messages(29).await, 1);
     assert_eq!(messages(31).await, 2);
@@ -223,8 +216,9 @@ async fn an_import_never_overrides_an_unsubscribe_or_an_erasure() {
 
     service.run_job("tidy").await;
     assert_eq!(import().await, json!([all[3]]));
-    let kept = sqlx::query_scalar("select address from newsletter order by address");
-    let kept: Vec<String> = kept.fetch_all(&mut sql).await.unwrap();
+    let kept = running
+        .column("select address from newsletter order by address")
+        .await;
     assert_eq!(kept, [ADA, all[3]]);
     let staff = running.staff(&service, Permission::Export);
     for (text, found) in [("DI@", 1), ("%25", 0)] {
@@ -252,8 +246,7 @@ async fn the_box_in_the_checkout_asks_the_owner_of_the_address() {
     })
     .await;
     service.settle().await;
-    let asked = sqlx::query_scalar("select address from newsletter");
-    let asked: Vec<String> = asked.fetch_all(&mut running.sql().await).await.unwrap();
+    let asked = running.column("select address from newsletter").await;
     assert_eq!(asked, [ADA]);
     assert_eq!(sources(&running, &service).await, json!([]));
     let confirm = link(&message.text, paths::CONFIRM_NEWSLETTER);

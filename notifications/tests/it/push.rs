@@ -75,13 +75,8 @@ async fn a_browser_gets_an_encrypted_and_signed_message_once() {
         serde_json::from_slice(&BASE64.decode(signed.split('.').nth(1).unwrap()).unwrap()).unwrap();
     assert_eq!(claims["aud"], origin.as_str());
 
-    let mut sql = running.sql().await;
     until("all deliveries to end", async || {
-        let waiting: i64 = sqlx::query_scalar("select count(*) from message where done_at is null")
-            .fetch_one(&mut sql)
-            .await
-            .unwrap();
-        waiting == 0
+        running.count("message where done_at is null").await == 0
     })
     .await;
     assert_eq!(received.lock().unwrap().len(), 1);

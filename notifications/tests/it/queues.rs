@@ -112,9 +112,8 @@ async fn passes_a_backlog(
     let url = format!("{scheme}://{}", silent.local_addr().unwrap());
     let _service = running.notifications_with("eu", &[flag, &url]).await;
     running.first(to).await;
-    let untried = "select count(*) from message where done_at is null and last_error is null";
-    let untried = sqlx::query_scalar::<_, i64>(untried);
-    let untried = untried.fetch_one(&mut running.sql().await).await.unwrap();
+    let untried = "message where done_at is null and last_error is null";
+    let untried = running.count(untried).await;
     assert!(untried > 100, "only {untried} of the backlog still wait");
 }
 

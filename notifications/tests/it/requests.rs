@@ -49,13 +49,8 @@ async fn a_code_is_delivered_and_deleted() {
         running.first("+4930123456").await.text,
         "493817 is your code for Common Goods. It is valid for 10 minutes."
     );
-    let mut sql = running.sql().await;
     until("the codes to be deleted", async || {
-        let count: i64 = sqlx::query_scalar("select count(*) from message")
-            .fetch_one(&mut sql)
-            .await
-            .unwrap();
-        count == 0
+        running.count("message").await == 0
     })
     .await;
 }
@@ -207,15 +202,9 @@ async fn an_address_hears_once_that_a_product_is_back() {
             .unwrap();
     }
     service.run_job("stock_alerts").await;
-    let mut sql = running.sql().await;
     until("the limit", async || {
-        let limited =
-            "select count(*) from message where recipient is not null and outcome = 'limited'";
-        let limited: i64 = sqlx::query_scalar(limited)
-            .fetch_one(&mut sql)
-            .await
-            .unwrap();
-        saw(limited) == 2
+        let limited = "message where recipient is not null and outcome = 'limited'";
+        saw(running.count(limited).await) == 2
     })
     .await;
     until("the code", async || {

@@ -21,7 +21,7 @@ use redis::aio::MultiplexedConnection;
 use reqwest::StatusCode;
 use serde::Deserialize;
 use serde_json::{Value, json};
-use sqlx::{Connection, PgConnection};
+use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use storefront_service::{
     Listeners,
     events::{MISSED_EVENTS, MissedEvents, MissedRequest, Place},
@@ -320,6 +320,18 @@ impl Running {
 
     pub(crate) async fn sql(&self) -> PgConnection {
         PgConnection::connect(&self.database_url).await.unwrap()
+    }
+
+    /// `rows` is a table, perhaps with a `where` clause.
+    pub(crate) async fn count(&self, rows: &str) -> i64 {
+        let count = sqlx::query_scalar(AssertSqlSafe(format!("select count(*) from {rows}")));
+        count.fetch_one(&mut self.sql().await).await.unwrap()
+    }
+
+    /// The results of a query for one column of text.
+    pub(crate) async fn column(&self, query: &'static str) -> Vec<String> {
+        let column = sqlx::query_scalar(query);
+        column.fetch_all(&mut self.sql().await).await.unwrap()
     }
 
     async fn redis(&self) -> MultiplexedConnection {
