@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 use storefront_types::{Problem, ProblemType};
 use uuid::Uuid;
 
-use super::cluster::{Cluster, context, is_ok, purchase, receive};
+use super::cluster::{Cluster, assert_sells, receive};
 
 async fn refused(cluster: &Cluster, path: &str, body: Value) -> (ProblemType, Problem) {
     let answer = cluster.at_leader().await.post(path, &body).await;
@@ -192,12 +192,7 @@ async fn the_cluster_refuses_a_second_node_with_the_same_id() {
     cluster.wait_for_failure(0).await;
     let said = cluster.errors_of(0);
     assert!(said.contains("join under a new id"), "{said}");
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "cup", 1).await;
     // With its old directory, the node starts again.
     std::fs::remove_dir_all(&data).unwrap();
     std::fs::rename(&aside, &data).unwrap();

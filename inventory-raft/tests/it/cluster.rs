@@ -449,6 +449,13 @@ pub(crate) fn purchase(id: Uuid, name: &str, units: u32) -> PurchaseRequest {
     }
 }
 
+/// Buys units with a new id, and expects that the inventory sells them.
+pub(crate) async fn assert_sells(client: &InventoryClient, name: &str, units: u32) {
+    let request = purchase(Uuid::now_v7(), name, units);
+    let outcome = client.purchase(&context(), &request).await.unwrap();
+    assert!(is_ok(&outcome), "{outcome:?}");
+}
+
 pub(crate) fn is_ok(outcome: &Outcome) -> bool {
     outcome.outcome == OutcomeCode::Ok
 }

@@ -17,7 +17,7 @@ use test_support::{eventually, until};
 use tokio::task::JoinHandle;
 use uuid::Uuid;
 
-use super::cluster::{Cluster, context, is_ok, purchase, receive, sku};
+use super::cluster::{Cluster, assert_sells, context, is_ok, purchase, receive, sku};
 
 /// Units of each SKU. No run sells all of them.
 const UNITS: u32 = 1_000_000;
@@ -366,12 +366,7 @@ async fn a_node_with_a_damaged_log_does_not_start_and_the_others_continue() {
         said.contains("cannot read the log") && said.contains("under a new id"),
         "{said}"
     );
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "cup", 1).await;
 }
 
 #[tokio::test(flavor = "multi_thread")]

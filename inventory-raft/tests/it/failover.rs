@@ -13,7 +13,7 @@ use test_support::{eventually, until};
 use tokio_stream::StreamExt;
 use uuid::Uuid;
 
-use super::cluster::{Cluster, context, is_ok, line, purchase, receive, sku};
+use super::cluster::{Cluster, assert_sells, context, is_ok, line, purchase, receive, sku};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn the_first_checkout_does_not_wait_for_a_member_that_is_down() {
@@ -282,12 +282,7 @@ async fn the_state_survives_clean_stops_and_kills_of_all() {
     let mut cluster = Cluster::start().await;
     let client = cluster.client();
     receive(&client, "book", 7).await;
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "book", 2))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "book", 2).await;
     let before = cluster.level().await;
     cluster.restart_all(Cluster::stop).await;
     cluster.leader().await;
@@ -297,12 +292,7 @@ async fn the_state_survives_clean_stops_and_kills_of_all() {
             .log_of(at)
             .contains("loaded the checkpoint of a clean stop")
     }));
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "book", 1))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "book", 1).await;
     let before = cluster.level().await;
     cluster
         .restart_all(async |cluster, at| cluster.kill(at))
@@ -355,12 +345,7 @@ async fn a_killed_node_serves_its_state_before_there_is_a_leader() {
     let mut cluster = Cluster::start().await;
     let client = cluster.client();
     receive(&client, "book", 7).await;
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "book", 2))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "book", 2).await;
     cluster.level().await;
     cluster.kill(1);
     cluster.kill(2);
@@ -460,13 +445,7 @@ async fn followers_replace_a_dead_leader_before_the_election_timeout() {
         cluster.counted(others[0], asked).await || cluster.counted(others[1], asked).await,
         "the followers waited for the election timeout"
     );
-    assert!(is_ok(
-        &cluster
-            .client()
-            .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&cluster.client(), "cup", 1).await;
 }
 
 /// Each stream is a round trip before the first sale, perhaps to another continent.

@@ -6,7 +6,7 @@ use storefront_types::{Problem, ProblemType, ReservationId};
 use test_support::{eventually, until};
 use uuid::{NoContext, Timestamp, Uuid};
 
-use super::cluster::{Cluster, context, is_ok, line, purchase, receive};
+use super::cluster::{Cluster, assert_sells, context, is_ok, line, purchase, receive};
 
 /// Sends a request that the leader refuses. Returns the status, the problem and the whole body.
 async fn refusal(cluster: &Cluster, path: &str, body: &Value) -> (u16, Problem, Value) {
@@ -126,19 +126,9 @@ async fn a_leader_whose_clock_is_days_ahead_does_not_move_the_logs_clock() {
                 .then_some(())
         })
         .await;
-        assert!(is_ok(
-            &client
-                .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-                .await
-                .unwrap()
-        ));
+        assert_sells(&client, "cup", 1).await;
         cluster.set_clock(at, 0).await;
-        assert!(is_ok(
-            &client
-                .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-                .await
-                .unwrap()
-        ));
+        assert_sells(&client, "cup", 1).await;
     }
     assert!(
         is_ok(&client.confirm(&context(), id).await.unwrap()),

@@ -15,7 +15,7 @@ use time::OffsetDateTime;
 use uuid::Uuid;
 
 use super::{
-    cluster::{Cluster, context, is_ok, purchase, receive, sku},
+    cluster::{Cluster, assert_sells, context, purchase, receive, sku},
     identities::{Identities, issue, knock, security},
 };
 
@@ -43,22 +43,12 @@ async fn a_cluster_over_mutual_tls_sells_and_outlives_its_leader() {
     let client = cluster.client();
     receive(&client, "cup", 20).await;
     for _ in 0..5 {
-        assert!(is_ok(
-            &client
-                .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-                .await
-                .unwrap()
-        ));
+        assert_sells(&client, "cup", 1).await;
     }
     let leader = cluster.leader().await;
     cluster.kill(leader);
     for _ in 0..5 {
-        assert!(is_ok(
-            &client
-                .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-                .await
-                .unwrap()
-        ));
+        assert_sells(&client, "cup", 1).await;
     }
     cluster.start_node(leader);
     assert_eq!(sold(&client, "cup").await, 10);
@@ -238,12 +228,7 @@ async fn a_node_refuses_wrong_certificates_and_counts_the_reasons() {
         "{refused:?}"
     );
     assert_eq!(cluster.level().await, before);
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "cup", 1).await;
 }
 
 /// A request for a vote in a much higher term.
@@ -406,12 +391,7 @@ async fn a_node_with_a_wrong_certificate_does_not_start_and_loses_nothing() {
         "--tls-key is missing",
     );
     flags(&["--plaintext", "--tls-ca", "x"], "--plaintext excludes");
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "cup", 1).await;
     cluster.start_node(2);
     cluster.level().await;
     assert_eq!(sold(&client, "cup").await, 1);
@@ -451,12 +431,7 @@ async fn the_leader_refuses_a_node_at_the_address_of_another() {
     .await;
     let said = [0, 1].map(|at| cluster.log_of(at)).concat();
     assert!(said.contains("storefront://test/node/2 is not node 3"));
-    assert!(is_ok(
-        &client
-            .purchase(&context(), &purchase(Uuid::now_v7(), "cup", 1))
-            .await
-            .unwrap()
-    ));
+    assert_sells(&client, "cup", 1).await;
     impostor.kill().unwrap();
     impostor.wait().unwrap();
     cluster.start_node(2);
