@@ -169,19 +169,9 @@ mod tests {
     use super::*;
 
     fn line(op: Op, id: &str, qty: u64, call: u64, out: Out, value: Option<u64>) -> Operation {
-        let sku = "cup".to_owned();
-        let id = id.to_owned();
         Operation {
-            client: 1,
-            op,
-            sku,
-            id,
-            qty,
-            call,
-            ret: Some(call + 1),
-            out,
             value,
-            ver: None,
+            ..Operation::on_cup(op, id, qty, (call, call + 1), out)
         }
     }
 

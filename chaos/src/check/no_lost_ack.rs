@@ -139,19 +139,9 @@ mod tests {
     use crate::history::Line;
 
     fn line(op: Op, call: u64, value: Option<u64>, out: Out) -> Operation {
-        let sku = "cup".to_owned();
-        let id = "a".to_owned();
         Operation {
-            client: 1,
-            op,
-            sku,
-            id,
-            qty: 2,
-            call,
-            ret: Some(call + 1),
-            out,
             value,
-            ver: None,
+            ..Operation::on_cup(op, "a", 2, (call, call + 1), out)
         }
     }
 

@@ -171,20 +171,7 @@ mod tests {
     use super::*;
 
     fn line(op: Op, id: &str, qty: u64, time: (u64, u64), out: Out) -> Operation {
-        let sku = "cup".to_owned();
-        let id = id.to_owned();
-        Operation {
-            client: 1,
-            op,
-            sku,
-            id,
-            qty,
-            call: time.0,
-            ret: Some(time.1),
-            out,
-            value: None,
-            ver: None,
-        }
+        Operation::on_cup(op, id, qty, time, out)
     }
 
     #[test]

@@ -155,20 +155,7 @@ mod tests {
     use crate::history::Out;
 
     fn line(op: Op, id: &str, qty: u64, at: u64) -> Operation {
-        let sku = "cup".to_owned();
-        let id = id.to_owned();
-        Operation {
-            client: 1,
-            op,
-            sku,
-            id,
-            qty,
-            call: at,
-            ret: Some(at + 1),
-            out: Out::Ok,
-            value: None,
-            ver: None,
-        }
+        Operation::on_cup(op, id, qty, (at, at + 1), Out::Ok)
     }
 
     async fn over(history: PathBuf, stop: &CancellationToken, began: Instant) -> EarlyEnd {

@@ -29,16 +29,8 @@ struct Case {
 
 fn operation(op: Op, id: &str, qty: u64, call: u64, value: Option<u64>) -> Operation {
     Operation {
-        client: 1,
-        op,
-        sku: "cup".to_owned(),
-        id: id.to_owned(),
-        qty,
-        call,
-        ret: Some(call + 1),
-        out: Out::Ok,
         value,
-        ver: None,
+        ..Operation::on_cup(op, id, qty, (call, call + 1), Out::Ok)
     }
 }
 

@@ -64,6 +64,25 @@ pub struct Operation {
     pub ver: Option<u64>,
 }
 
+#[cfg(test)]
+impl Operation {
+    /// An operation of client 1 on the SKU `cup`, with the times of its call and its response.
+    pub(crate) fn on_cup(op: Op, id: &str, qty: u64, (call, ret): (u64, u64), out: Out) -> Self {
+        Self {
+            client: 1,
+            op,
+            sku: "cup".to_owned(),
+            id: id.to_owned(),
+            qty,
+            call,
+            ret: Some(ret),
+            out,
+            value: None,
+            ver: None,
+        }
+    }
+}
+
 /// The state of a reservation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]

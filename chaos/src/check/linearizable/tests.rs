@@ -17,21 +17,7 @@ use crate::{
 const MAX_ATTEMPTS: u64 = 1_000_000;
 
 fn line(op: Op, id: &str, qty: u64, time: (u64, u64), out: Out) -> Operation {
-    let client = 1;
-    let sku = "cup".to_owned();
-    let id = id.to_owned();
-    Operation {
-        client,
-        op,
-        sku,
-        id,
-        qty,
-        call: time.0,
-        ret: Some(time.1),
-        out,
-        value: None,
-        ver: None,
-    }
+    Operation::on_cup(op, id, qty, time, out)
 }
 
 fn versioned(
