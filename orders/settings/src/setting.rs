@@ -54,6 +54,7 @@ where
     }
 
     pub(crate) async fn read(&self, sql: &Connections) -> Result<Versioned<T>, DatabaseError> {
+        // Dynamic SQL: each setting has its own statement, which the tests of its routes run.
         let Some(row) = within(sqlx::query(self.select).fetch_optional(sql)).await? else {
             return Ok(Versioned::default());
         };
@@ -75,6 +76,7 @@ where
     ) -> Result<Option<i64>, sqlx::Error> {
         let old = json!(before);
         let new = json!(after);
+        // Dynamic SQL: each setting has its own statement, which the tests of its routes run.
         let update = sqlx::query_scalar(self.update).bind(seen).bind(&new);
         let version: Option<i64> = update.fetch_optional(&mut *sql).await?;
         if let Some(version) = version {
