@@ -21,6 +21,7 @@ mod dashboard;
 mod digital;
 mod discount;
 pub mod discount_rule;
+mod exchange_preview;
 mod found_order;
 mod incoming;
 mod internal;
@@ -77,6 +78,7 @@ pub use dashboard::{
 };
 pub use digital::{DigitalGood, Download, FILE_BYTES_HEADER, FILE_ID_HEADER, FILE_NAME_HEADER};
 pub use discount::{DiscountReason, Explanation, Id, InvalidId, Subject};
+pub use exchange_preview::{ExchangePreview, ReplacementItem};
 pub use found_order::{FindOrderRequest, FoundOrder};
 pub use incoming::{IncomingDelivery, IncomingState};
 pub use internal::{
@@ -116,7 +118,7 @@ pub use refund::{
 pub use return_window::ReturnWindow;
 pub use seller_fulfilment::{CancelCommand, LatePart, PartForSeller};
 pub use shipping_offer::{DeliveryDays, ShippingOffer};
-pub use store_credit::{Exchange, ExchangePreview, ExchangeState, ReplacementItem, StoreCredit};
+pub use store_credit::{Exchange, ExchangeState, StoreCredit};
 pub use sub_order::{MAX_CART_SELLERS, OrderPart, PartGoods};
 pub use visits::{
     MAX_REPORTED_QUARTERS, QUARTER_SECONDS, VisitCounts, VisitReport, VisitsOfQuarter,
