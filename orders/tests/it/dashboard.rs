@@ -1,14 +1,17 @@
 //! The admin API for the dashboard: list of orders, notes, stock, and figures.
 
+use std::time::{Duration, Instant};
+
 use serde_json::{Value, json};
 use storefront_token::Permission;
+use storefront_types::INVENTORY_TEST_PREFIX;
 use test_support::{Staff, address, eventually, until};
 use uuid::Uuid;
 
 use super::{
     paying::{LONG_MS, Shop},
     requests::act,
-    running::{Running, as_owner, as_staff, guest_with, new_guest},
+    running::{Running, as_owner, as_staff, context, guest_with, new_guest},
     schemas::validate,
 };
 
@@ -572,4 +575,28 @@ async fn guests_are_known_by_their_contact() {
 
     let packer = as_staff(&orders, &[Permission::Orders]);
     packer.get("buyers").await.expect(403).json();
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn the_backlog_has_neither_the_sales_of_a_drill_nor_orders_on_their_way() {
+    let running = Running::start().await;
+    let orders = running.orders(None, &[]).await;
+    let owner = as_owner(&orders);
+    // No checkout makes these sales, so PostgreSQL never gets them.
+    let sell = async |sku: &str| {
+        running.receive(sku, "eu-1", 1).await;
+        let sale = json!({"id": Uuid::now_v7(), "lines": [{"sku": sku, "quantity": 1}]});
+        let sale = serde_json::from_value(sale).unwrap();
+        running.inventory.purchase(&context(), &sale).await.unwrap();
+    };
+    sell(&format!("{INVENTORY_TEST_PREFIX}1")).await;
+    let began = Instant::now();
+    sell("LAMP").await;
+    let waiting = eventually("a backlog", async || {
+        let waiting = owner.read("status").await["orders_to_record"].as_u64();
+        waiting.filter(|waiting| *waiting > 0)
+    })
+    .await;
+    assert_eq!(waiting, 1);
+    assert!(began.elapsed() > Duration::from_millis(1_500));
 }

@@ -9,12 +9,45 @@ use inventory_api::NodeState;
 use orders_api::{RegionStatus, Status, Tasks, paths::admin};
 use orders_http::{Answer, calling_seller, database_failed};
 use storefront_service::{background_context, private};
-use storefront_types::MAX_PAGE_LIMIT;
+use storefront_types::{CallContext, INVENTORY_TEST_PREFIX, MAX_PAGE_LIMIT};
 
 use crate::app::App;
 
-/// `orders` records an accepted order within milliseconds. An older one waits for PostgreSQL.
-const RECORDED_AFTER_MS: u64 = 1_000;
+/// A younger order is on its usual way to PostgreSQL, which can cross an ocean several times.
+const RECORDED_AFTER_MS: u64 = 2_000;
+
+/// Pages of unrecorded sales that are searched for orders. Each costs a round trip to the leader.
+const MAX_PAGES: usize = 5;
+
+/// Counts up to one page of orders that wait for PostgreSQL. A drill's load also sells directly at the
+/// inventory; those sales are no orders, and are never recorded. `None` if the inventory does not
+/// answer, or such sales fill all pages.
+async fn orders_to_record(app: &App, context: &CallContext) -> Option<u64> {
+    let limit = u64::from(MAX_PAGE_LIMIT);
+    let mut count = 0;
+    let mut cursor = None;
+    for _ in 0..MAX_PAGES {
+        let page = app
+            .inventory
+            .unacknowledged(
+                context,
+                RECORDED_AFTER_MS,
+                MAX_PAGE_LIMIT,
+                cursor.as_deref(),
+            )
+            .await
+            .ok()?;
+        let first_lines = page.items.iter().filter_map(|sale| sale.lines.first());
+        count += first_lines
+            .filter(|line| !line.sku.as_str().starts_with(INVENTORY_TEST_PREFIX))
+            .count() as u64;
+        cursor = page.next_cursor;
+        if cursor.is_none() || count >= limit {
+            return Some(count.min(limit));
+        }
+    }
+    (count > 0).then_some(count)
+}
 
 /// Shows the inventory's leader and regions, and the work that waits for PostgreSQL or another
 /// service.
@@ -36,10 +69,12 @@ pub(crate) async fn status(State(app): State<Arc<App>>) -> Answer {
             ))
         }))
     };
-    let unrecorded =
-        app.inventory
-            .unacknowledged(&context, RECORDED_AFTER_MS, MAX_PAGE_LIMIT, None);
-    let (first, unrecorded) = tokio::join!(look(), unrecorded);
+    // During an outage, each of them can take seconds.
+    let (first, orders_to_record, backlog) = tokio::join!(
+        look(),
+        orders_to_record(&app, &context),
+        app.states.backlog()
+    );
     let newest = first
         .iter()
         .flatten()
@@ -69,8 +104,8 @@ pub(crate) async fn status(State(app): State<Arc<App>>) -> Answer {
     let status = Status {
         regions: regions.collect(),
         term: leader.map(|leader| leader.term),
-        orders_to_record: unrecorded.ok().map(|page| page.items.len() as u64),
-        backlog: app.states.backlog().await.ok(),
+        orders_to_record,
+        backlog: backlog.ok(),
     };
     Ok(private(StatusCode::OK, &status))
 }
