@@ -55,7 +55,7 @@ const TOKEN_REFRESH: Duration = Duration::from_secs(5);
 const TOKEN_MAX_AGE: Duration = Duration::from_secs(540);
 
 /// Sessions and API keys whose tokens are remembered.
-const CACHED_TOKENS: usize = 10_000;
+pub(crate) const CACHED_TOKENS: usize = 10_000;
 
 /// The catalog sends it with the profile of a shop that has sellers.
 pub(crate) const HAS_SELLERS: &str = "has-sellers";

@@ -29,7 +29,7 @@ pub(crate) struct JobSources(Vec<Instance>);
 
 /// A job, at the instance where it does worst.
 #[derive(Serialize)]
-struct Row<'a> {
+pub(crate) struct Row<'a> {
     service: &'static str,
     address: &'a str,
     #[serde(flatten)]
@@ -38,10 +38,12 @@ struct Row<'a> {
 
 #[derive(Serialize)]
 pub(crate) struct JobReport<'a> {
-    troubled: Vec<Row<'a>>,
+    pub(crate) failing: Vec<Row<'a>>,
+    /// They run again after a recent failure.
+    recovered: Vec<Row<'a>>,
     healthy: Vec<Row<'a>>,
     /// Instances that do not list their jobs.
-    silent: Vec<String>,
+    pub(crate) silent: Vec<String>,
 }
 
 impl JobSources {
@@ -105,10 +107,14 @@ impl JobSources {
             .into_iter()
             .map(|row| ((row.service, row.status.name.clone()), row))
             .collect();
-        let (mut troubled, healthy): (Vec<_>, _) = worst.into_values().partition(is_troubled);
-        troubled.sort_by_key(|row| Reverse(row.status.state));
+        let (troubled, healthy): (Vec<_>, _) = worst.into_values().partition(is_troubled);
+        let (recovered, mut failing): (_, Vec<_>) = troubled
+            .into_iter()
+            .partition(|row| row.status.state == JobState::Running);
+        failing.sort_by_key(|row| Reverse(row.status.state));
         JobReport {
-            troubled,
+            failing,
+            recovered,
             healthy,
             silent,
         }

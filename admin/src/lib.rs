@@ -52,8 +52,10 @@ mod reader;
 mod reason;
 mod refusal;
 mod relay;
+mod runbooks;
 mod sales;
 mod session;
+mod session_sharing;
 mod shopify_upload;
 mod states;
 mod templates;
@@ -78,6 +80,7 @@ pub use config::Config;
 
 use forward::Services;
 use relay::Relay;
+use session_sharing::SessionSharing;
 
 /// Serves until `shutdown`.
 pub async fn run(
@@ -88,11 +91,13 @@ pub async fn run(
     let proxies: Arc<[_]> = config.trusted_proxies.clone().into();
     let services = Arc::new(Services::new(config.clone())?);
     let relay = Arc::new(Relay::new(&config, services.clone()));
-    let app = routes().with_state(services);
+    let sharing = Arc::new(SessionSharing::new(services.clone(), relay.peers.clone()));
+    let app = routes().with_state(services.clone());
     let for_peers = Router::new()
         .route("/", any(relay::from_peer))
         .route("/{*path}", any(relay::from_peer))
-        .with_state(for_browsers(app.clone()));
+        .with_state(for_browsers(app.clone()))
+        .merge(session_sharing::routes().with_state(services));
     let peers = async {
         if let Some(address) = config.peer_listen {
             let port = TcpListener::bind(address).await;
@@ -102,7 +107,12 @@ pub async fn run(
         }
         anyhow::Ok(())
     };
-    let app = app.route_layer(middleware::from_fn_with_state(relay, relay::to_peer));
+    let app = app
+        .route_layer(middleware::from_fn_with_state(relay, relay::to_peer))
+        .route_layer(middleware::from_fn_with_state(
+            sharing,
+            session_sharing::to_peers,
+        ));
     let app = for_browsers(app).layer(middleware::from_fn_with_state(
         proxies,
         client_ip::set_header,
@@ -152,6 +162,7 @@ fn routes() -> Router<Arc<Services>> {
         .route(ledger::INCOME, get(ledger::income))
         .route(ledger::PRODUCTS, get(ledger::products))
         .route("/operations/drills/{name}", get(drill_report::drill))
+        .route("/operations/runbooks/{name}", get(runbooks::show))
         .route("/images/{name}", get(assets::image))
         .route("/sign-in", get(session::sign_in_page))
         .route("/invitation", get(session::invitation_page))

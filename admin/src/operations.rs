@@ -1,5 +1,7 @@
 //! Data of the Operations page: PostgreSQL, certificates, the checkout error budget, background jobs and chaos drills.
 
+mod summary;
+
 use std::{
     cmp::Reverse,
     fs,
@@ -7,15 +9,25 @@ use std::{
     time::Duration,
 };
 
+use axum::response::{IntoResponse, Response};
 use futures_util::future::join_all;
+use http::{StatusCode, header};
+use minijinja::context;
+use orders_api::Status;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use storefront_failover::{Expiry, Overview, Peers, Primary, ShopProblem, problems};
+use storefront_failover::{Expiry, Overview, Peers, Primary, Report, ShopProblem, problems};
 use storefront_types::CallContext;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 use tokio::task::spawn_blocking;
 
-use crate::{config::Config, jobs::JobSources, legacy};
+use self::summary::{Facts, sells};
+use crate::{
+    config::Config,
+    jobs::{JobReport, JobSources},
+    legacy,
+    templates::render,
+};
 
 /// Limit for the metrics of an edge.
 const TIMEOUT: Duration = Duration::from_secs(1);
@@ -30,6 +42,9 @@ const CA_WARNING: time::Duration = time::Duration::days(30);
 
 const MAX_DRILLS: usize = 5;
 
+/// A failover of PostgreSQL takes a few of these.
+const RELOAD_AFTER_S: &str = "5";
+
 /// Where the page reads.
 pub(crate) struct Sources {
     edges: Vec<Peers>,
@@ -38,6 +53,26 @@ pub(crate) struct Sources {
     /// `chaos` creates a folder in it for each run.
     drills: Option<PathBuf>,
     problems_file: Option<PathBuf>,
+}
+
+/// What the page knows without `GET status`.
+pub(crate) struct Readings<'a> {
+    reports: Vec<Report>,
+    problems: Vec<ShopProblem>,
+    jobs: JobReport<'a>,
+    /// The variables of the template that need no status.
+    variables: Value,
+}
+
+impl Readings<'_> {
+    /// Returns all variables of the template. `status` is `None` if `orders` has not answered.
+    pub(crate) fn with_status(mut self, status: Option<&Status>) -> Value {
+        let facts = Facts::new(status, &self.reports, self.problems, &self.jobs);
+        self.variables["summary"] = json!(facts.summary());
+        self.variables["problems"] = json!(facts.problems);
+        self.variables["jobs"] = json!(self.jobs);
+        self.variables
+    }
 }
 
 /// The part of `run.json` that the page shows.
@@ -88,7 +123,7 @@ impl Sources {
         }
     }
 
-    pub(crate) async fn read(&self, context: &CallContext) -> Value {
+    pub(crate) async fn read(&self, context: &CallContext) -> Readings<'_> {
         let folder = self.drills.clone();
         let drills = spawn_blocking(move || folder.map(|folder| latest(&folder)));
         let metrics = join_all(self.edges.iter().map(|edge| edge.get(context, "/metrics")));
@@ -110,13 +145,32 @@ impl Sources {
         let mut published = self.published_problems().await.unwrap_or_default();
         published.retain(|one| found.iter().all(|known| known.code != one.code));
         found.extend(published);
-        json!({
-            "problems": found,
-            "edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok(), "jobs": jobs,
+        let variables = json!({
+            "edges": self.edges.len(), "answered": counts.len(), "budget": budget, "drills": drills.ok(),
             "certificate": expiry(failover.certificate.as_ref(), CERTIFICATE_WARNING),
             "ca": expiry(failover.ca.as_ref(), CA_WARNING),
             "failover": failover,
-        })
+        });
+        Readings {
+            reports,
+            problems: found,
+            jobs,
+            variables,
+        }
+    }
+
+    /// The page for a session that cannot be checked. Anybody can get it, so it says only what shoppers
+    /// can see too: whether the database answers, and whether the shop sells.
+    pub(crate) fn sign_in_unavailable(&self) -> Response {
+        let reports = self.primary.reports();
+        let lacks_database = reports.iter().any(|report| report.database.is_none());
+        let sells = reports.iter().any(sells);
+        let page = render(
+            "sign_in_unavailable.html",
+            context! { lacks_database, sells },
+        );
+        let retry = [header::REFRESH, header::RETRY_AFTER].map(|name| (name, RELOAD_AFTER_S));
+        (StatusCode::SERVICE_UNAVAILABLE, retry, page).into_response()
     }
 
     /// `None` until the first check has written the file.

@@ -69,6 +69,12 @@ async fn show_with(
 ) -> Response {
     let staff = match session::staff(&services, &context, &headers).await {
         Ok(staff) => staff,
+        Err(response)
+            if response.status().is_server_error()
+                && [routes::HOME, routes::OPERATIONS].contains(&matched.as_str()) =>
+        {
+            return services.operations.sign_in_unavailable();
+        }
         Err(response) => return response,
     };
     let Some(page) = ALL.iter().find(|page| page.path == matched.as_str()) else {
@@ -150,17 +156,25 @@ async fn load(
             None => Ok(Resource::default()),
         }
     };
+    let is_operations = page.path == routes::OPERATIONS;
     let operations = async {
-        match page.path {
-            routes::OPERATIONS => Some(reader.services.operations.read(reader.context).await),
-            _ => None,
+        match is_operations {
+            true => Some(reader.services.operations.read(reader.context).await),
+            false => None,
         }
     };
     let (main, (optional, has_sellers), home, operations) =
         tokio::join!(main, read_optional(reader, page), reader.home(), operations);
     let is_unstocked = page.path == routes::SKU
         && matches!(main, Err(ReadError::Refused(StatusCode::NOT_FOUND, _)));
+    let status = main.as_ref().ok().filter(|_| is_operations);
+    let status = status.and_then(|status| status.parse().ok());
+    let operations = operations.map(|read| read.with_status(status.as_ref()));
     let main = match main {
+        // The page matters most while services fail. `orders` would have refused a seller.
+        Err(ReadError::Failed(_)) if is_operations && reader.staff.seller.is_none() => {
+            Resource::like("status", json!({"regions": [], "orders_to_record": null}))
+        }
         Err(error) if is_unstocked => skus::unstocked(&optional.items("named")).ok_or(error)?,
         main => main?,
     };

@@ -59,7 +59,7 @@ pub(crate) struct Relay {
     region: String,
     services: Arc<Services>,
     /// Each has one address.
-    peers: Vec<Peers>,
+    pub(crate) peers: Arc<[Peers]>,
     /// By session.
     prefetched: Cache<String, Prefetched>,
 }
@@ -67,7 +67,7 @@ pub(crate) struct Relay {
 impl Relay {
     pub(crate) fn new(config: &Config, services: Arc<Services>) -> Self {
         let peers = config.dashboards.chunks(1);
-        let peers: Vec<_> = peers.map(|one| Peers::new(one, TIMEOUT)).collect();
+        let peers: Arc<[_]> = peers.map(|one| Peers::new(one, TIMEOUT)).collect();
         peers.iter().for_each(|peer| peer.start_probes(PROBE_OFTEN));
         Self {
             region: config.region.clone(),

@@ -44,6 +44,7 @@ templates! {
     "orders.html", "packing_slips.html", "payments.html", "payout_list.html", "payouts.html",
     "plain.html", "problem.html", "product.html", "product_new.html", "product_table.html",
     "products.html", "quote_hook.html", "refused.html", "results.html", "reviews.html", "roles.html", "sales.html",
+    "runbook.html", "sign_in_unavailable.html",
     "draft.html", "drafts.html", "linked_orders.html",
     "order_exchange.html", "order_refunds.html", "order_standing.html", "refund_preview.html",
     "labels.html", "tracking_import.html",

@@ -8,7 +8,7 @@ use std::sync::{
 use axum::{Json, Router};
 use serde_json::json;
 use storefront_failover::REPORT_PATH;
-use test_support::{Proxy, serve_mock, until};
+use test_support::{Client, Proxy, serve_mock, until};
 
 use crate::shop::Shop;
 
@@ -128,4 +128,28 @@ async fn a_sign_out_ends_the_session_at_the_peer_at_once() {
         "/sign-in"
     );
     assert_eq!(far.see("/orders").await.location(), "/sign-in");
+}
+
+#[tokio::test]
+async fn another_dashboard_knows_a_session_without_the_database_until_the_sign_out() {
+    let peer = format!("127.0.0.1:{}", local_servers::free_port().unwrap());
+    let other = Shop::start_with(&[], &["--peer-listen", &peer]).await;
+    let port = Client::new(&peer);
+    until("the peer port", async || {
+        port.get(REPORT_PATH).try_send().await.is_ok()
+    })
+    .await;
+    let first = Shop::start_with(&[], &["--dashboards", &peer]).await;
+    first.open("/").await;
+    until("a token", async || other.got("POST token").is_some()).await;
+    other.services().set("POST token", 503, json!({}));
+    until("Operations", async || {
+        other.see("/operations").await.status == 200
+    })
+    .await;
+    let stranger = Client::new(&other.browser.base).with_header("cookie", "staff=other");
+    stranger.get("/operations").await.expect(503);
+
+    first.post("/sign-out", Vec::new()).await.expect(303);
+    other.see("/operations").await.expect(503);
 }

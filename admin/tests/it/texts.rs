@@ -80,6 +80,7 @@ fn every_used_text_exists_and_gets_its_values() {
         ("src", "t!("),
         ("src/action", "t!("),
         ("src/labels", "t!("),
+        ("src/operations", "t!("),
         ("src/pages", "t!("),
     ] {
         for (name, file) in files(folder) {
