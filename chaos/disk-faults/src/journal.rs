@@ -1,33 +1,14 @@
 //! The journal of changes to the files of one directory. It has what is needed to undo changes that
 //! were not synced.
 //!
-//! Each entry is a line of space-separated fields. After the line of a write follow the bytes that
+//! Each entry is a line of tab-separated fields. After the line of a write follow the bytes that
 //! it replaced. The preload library includes this file, so it must not use dependencies.
 
 /// File name in the state directory.
 pub(crate) const JOURNAL: &str = "journal";
 
-/// While a file with this name is in the state directory, writes fail with `ENOSPC`.
-pub(crate) const FULL: &str = "full";
-
-/// While a file with this name is in the state directory, syncs fail with `EIO`.
-pub(crate) const SYNC_FAILS: &str = "sync-fails";
-
-/// While a file with this name is in the state directory, syncs return success and do nothing, like
-/// a disk whose cache ignores flushes.
-pub(crate) const SYNC_LIES: &str = "sync-lies";
-
-/// While a file with this name is in the state directory, syncs do not return.
-pub(crate) const SYNC_HANGS: &str = "sync-hangs";
-
-/// The directory whose files are journaled.
-pub(crate) const WATCHED_VARIABLE: &str = "DISK_FAULTS_WATCHED";
-
-/// The directory of the journal and the switches. It must be outside the watched directory.
-pub(crate) const STATE_VARIABLE: &str = "DISK_FAULTS_STATE";
-
-/// If set, nothing is journaled, and only the switches work.
-pub(crate) const NO_JOURNAL_VARIABLE: &str = "DISK_FAULTS_NO_JOURNAL";
+/// Begins the names of the removed files that the state directory keeps.
+pub(crate) const KEPT: &str = "kept-";
 
 /// One journaled operation. Inode numbers identify files, because names change.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,11 +45,11 @@ pub(crate) enum Operation {
     },
 }
 
-/// Spaces and line breaks would corrupt the line. The directories of tests have none.
+/// Tabs and line breaks would corrupt the line.
 fn plain(path: &str) -> &str {
     assert!(
-        !path.contains([' ', '\n']),
-        "cannot journal a path with spaces or line breaks: {path:?}"
+        !path.contains(['\t', '\n']),
+        "cannot journal a path with tabs or line breaks: {path:?}"
     );
     path
 }
@@ -82,28 +63,32 @@ impl Operation {
                 length,
                 before,
             } => {
-                let line = format!("wrote {inode} {offset} {length} {}\n", before.len());
+                let line = format!("wrote\t{inode}\t{offset}\t{length}\t{}\n", before.len());
                 return [line.as_bytes(), before].concat();
             }
-            Self::Synced { inode, upto } => format!("synced {inode} {upto}\n"),
-            Self::SyncFailed { inode } => format!("sync-failed {inode}\n"),
+            Self::Synced { inode, upto } => format!("synced\t{inode}\t{upto}\n"),
+            Self::SyncFailed { inode } => format!("sync-failed\t{inode}\n"),
             Self::Created {
                 inode,
                 directory,
                 path,
-            } => format!("created {inode} {directory} {}\n", plain(path)),
+            } => format!("created\t{inode}\t{directory}\t{}\n", plain(path)),
             Self::Removed {
                 directory,
                 path,
                 kept,
-            } => format!("removed {directory} {} {kept}\n", plain(path)),
+            } => format!("removed\t{directory}\t{}\t{kept}\n", plain(path)),
             Self::Renamed {
                 directory,
                 from,
                 to,
                 kept,
             } => {
-                format!("renamed {directory} {} {} {kept}\n", plain(from), plain(to))
+                format!(
+                    "renamed\t{directory}\t{}\t{}\t{kept}\n",
+                    plain(from),
+                    plain(to)
+                )
             }
         };
         line.into_bytes()
@@ -115,7 +100,7 @@ impl Operation {
         let end = journal.iter().position(|byte| *byte == b'\n')?;
         let line = std::str::from_utf8(&journal[..end]).ok()?;
         let rest = &journal[end + 1..];
-        let mut fields = line.split(' ');
+        let mut fields = line.split('\t');
         let kind = fields.next()?;
         let mut number = || fields.next()?.parse::<u64>().ok();
         match kind {

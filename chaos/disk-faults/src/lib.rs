@@ -1,5 +1,5 @@
 //! Simulates disk faults for an unmodified program: a power failure, a full disk, and syncs that
-//! fail or hang.
+//! fail or are slow. It can also set the program's wall clock.
 //!
 //! A preload library (`LD_PRELOAD`) journals what each write replaces. After a `kill -9`,
 //! [`DiskFaults::undo_unsynced`] undoes every change that was not synced, which is the worst case
@@ -11,6 +11,7 @@
 
 #[allow(dead_code, reason = "only the preload library writes the journal")]
 mod journal;
+mod switch;
 
 use std::{
     collections::{BTreeMap, HashSet},
@@ -23,15 +24,84 @@ use std::{
 };
 
 use anyhow::{Context, ensure};
-use journal::{
-    FULL, JOURNAL, Operation, STATE_VARIABLE, SYNC_FAILS, SYNC_HANGS, SYNC_LIES, WATCHED_VARIABLE,
-};
+use journal::{JOURNAL, KEPT, Operation};
+pub use switch::Switch;
+use switch::{STATE_VARIABLE, WATCHED_VARIABLE};
+
+/// The switches of one process.
+#[derive(Clone, Debug)]
+pub struct Switches {
+    state: PathBuf,
+}
+
+impl Switches {
+    /// Creates the directory `state` and its files, if they are missing.
+    pub fn open(state: &Path) -> io::Result<Self> {
+        fs::create_dir_all(state)?;
+        let create = |name| {
+            File::options()
+                .create(true)
+                .append(true)
+                .open(state.join(name))
+        };
+        create(JOURNAL)?;
+        create(switch::FILE)?.set_len(switch::FILE_BYTES as u64)?;
+        Ok(Self {
+            state: state.canonicalize()?,
+        })
+    }
+
+    pub fn set(&self, switch: Switch, value: i64) -> io::Result<()> {
+        let path = self.state.join(switch::FILE);
+        let file = File::options().write(true).open(path)?;
+        file.write_all_at(&value.to_ne_bytes(), offset(switch.value_at()))
+    }
+
+    /// Stops journaling, and deletes the journal's entries. The process must not run if there are any.
+    pub fn forget_journal(&self) -> io::Result<()> {
+        self.set(Switch::Journal, 0)?;
+        for entry in fs::read_dir(&self.state)? {
+            let entry = entry?;
+            if entry.file_name().to_string_lossy().starts_with(KEPT) {
+                fs::remove_file(entry.path())?;
+            }
+        }
+        fs::write(self.state.join(JOURNAL), b"")
+    }
+
+    /// The number of calls that a switch has changed so far.
+    pub fn hits(&self, switch: Switch) -> io::Result<u64> {
+        let mut bytes = [0; 8];
+        let file = File::open(self.state.join(switch::FILE))?;
+        file.read_exact_at(&mut bytes, offset(switch.hits_at()))?;
+        Ok(u64::from_ne_bytes(bytes))
+    }
+}
+
+fn offset(position: usize) -> u64 {
+    (position * size_of::<i64>()) as u64
+}
+
+/// The variables that give a process the switches in `state`, for its files below `watched`.
+pub fn environment(
+    library: &Path,
+    state: &Path,
+    watched: Option<&Path>,
+) -> Vec<(&'static str, String)> {
+    let paths = [
+        ("LD_PRELOAD", Some(library)),
+        (STATE_VARIABLE, Some(state)),
+        (WATCHED_VARIABLE, watched),
+    ];
+    let text = |(name, path): (_, Option<&Path>)| Some((name, path?.display().to_string()));
+    paths.into_iter().filter_map(text).collect()
+}
 
 /// The simulated disk of one process.
 #[derive(Clone, Debug)]
 pub struct DiskFaults {
     watched: PathBuf,
-    state: PathBuf,
+    switches: Switches,
 }
 
 /// Numbers of undone changes.
@@ -46,60 +116,30 @@ impl DiskFaults {
     /// directories.
     pub fn new(watched: &Path, state: &Path) -> io::Result<Self> {
         fs::create_dir_all(watched)?;
-        fs::create_dir_all(state)?;
+        let switches = Switches::open(state)?;
+        switches.set(Switch::Journal, 1)?;
         Ok(Self {
             watched: watched.canonicalize()?,
-            state: state.canonicalize()?,
+            switches,
         })
     }
 
     /// Makes a command use this disk. Call it before the process starts.
     pub fn apply(&self, command: &mut Command) -> anyhow::Result<()> {
-        command
-            .env("LD_PRELOAD", preload()?)
-            .env(WATCHED_VARIABLE, &self.watched)
-            .env(STATE_VARIABLE, &self.state);
+        let state = &self.switches.state;
+        command.envs(environment(preload()?, state, Some(&self.watched)));
         Ok(())
     }
 
-    fn switch(&self, name: &str, on: bool) -> io::Result<()> {
-        let path = self.state.join(name);
-        match on {
-            true => File::create(path).map(drop),
-            false => fs::remove_file(path).or_else(|error| {
-                if error.kind() == io::ErrorKind::NotFound {
-                    Ok(())
-                } else {
-                    Err(error)
-                }
-            }),
-        }
-    }
-
-    /// While `full` is true, writes fail with `ENOSPC`.
-    pub fn set_full(&self, full: bool) -> io::Result<()> {
-        self.switch(FULL, full)
-    }
-
-    /// While `fails` is true, syncs fail with `EIO`.
-    pub fn set_sync_fails(&self, fails: bool) -> io::Result<()> {
-        self.switch(SYNC_FAILS, fails)
-    }
-
-    /// While `hangs` is true, syncs do not return.
-    pub fn set_sync_hangs(&self, hangs: bool) -> io::Result<()> {
-        self.switch(SYNC_HANGS, hangs)
-    }
-
-    /// While `lies` is true, syncs return success and do nothing.
-    pub fn set_sync_lies(&self, lies: bool) -> io::Result<()> {
-        self.switch(SYNC_LIES, lies)
+    /// A delay that is switched on lasts until it is switched off.
+    pub fn switch(&self, switch: Switch, on: bool) -> io::Result<()> {
+        self.switches.set(switch, if on { i64::MAX } else { 0 })
     }
 
     /// Simulates a power failure after the process was killed: undoes all changes that were not
     /// synced, and clears the journal.
     pub fn undo_unsynced(&self) -> anyhow::Result<Undone> {
-        let path = self.state.join(JOURNAL);
+        let path = self.switches.state.join(JOURNAL);
         let journal = fs::read(&path).or_else(|error| match error.kind() {
             io::ErrorKind::NotFound => Ok(Vec::new()),
             _ => Err(error),
@@ -175,7 +215,7 @@ impl DiskFaults {
                 } if !is_synced(directory, at) && Path::new(to).exists() => {
                     fs::rename(to, from)?;
                     if kept != "-" {
-                        fs::hard_link(self.state.join(kept), to)?;
+                        fs::hard_link(self.switches.state.join(kept), to)?;
                     }
                     files = files_below(&self.watched)?;
                     taken.names += 1;
@@ -185,7 +225,7 @@ impl DiskFaults {
                     path,
                     kept,
                 } if !is_synced(directory, at) && !Path::new(path).exists() => {
-                    fs::hard_link(self.state.join(kept), path)?;
+                    fs::hard_link(self.switches.state.join(kept), path)?;
                     files = files_below(&self.watched)?;
                     taken.names += 1;
                 }

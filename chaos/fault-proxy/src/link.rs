@@ -44,6 +44,7 @@ pub(crate) struct LinkState {
     pub(crate) open: AtomicU64,
     resets: AtomicU64,
     pub(crate) throttled: AtomicU64,
+    pub(crate) lost: AtomicU64,
     pub(crate) places: Semaphore,
 }
 
@@ -59,6 +60,7 @@ impl LinkState {
             open: AtomicU64::new(0),
             resets: AtomicU64::new(0),
             throttled: AtomicU64::new(0),
+            lost: AtomicU64::new(0),
             places: Semaphore::new(MAX_CONNECTIONS),
         })
     }

@@ -218,6 +218,7 @@ impl Links {
             forward_bytes: link.bytes(Direction::Forward),
             backward_bytes: link.bytes(Direction::Backward),
             throttled: link.throttled.load(Relaxed),
+            lost: link.lost.load(Relaxed),
         };
         self.links().values().map(view).collect()
     }

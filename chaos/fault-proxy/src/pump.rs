@@ -20,7 +20,7 @@ use tokio::{
 
 use crate::{
     link::{Direction, LinkState},
-    schedule::{arrival, most_bytes},
+    schedule::{arrival, most_bytes, retransmissions},
 };
 
 /// Size of a read. The socket of a slow reader on the loopback interface holds about this much.
@@ -201,10 +201,14 @@ impl<'a> Pump<'a> {
         } else {
             rand::random()
         };
+        let lost_for = retransmissions(&way, || rand::random_range(0..100));
+        if !lost_for.is_zero() {
+            self.link.lost.fetch_add(1, Ordering::Relaxed);
+        }
         self.held_bytes += bytes;
         self.held.push_back(Chunk {
             bytes: self.buffer.split().freeze(),
-            sent,
+            sent: sent + lost_for,
             draw,
         });
     }

@@ -11,6 +11,12 @@ use deploy_api::links::Impairment;
 /// evenly, and changes apply soon.
 const CHUNK_TIME: Duration = Duration::from_millis(10);
 
+/// Linux's shortest retransmission timeout. It doubles after each loss of the same segment.
+const RETRANSMISSION: Duration = Duration::from_millis(200);
+
+/// A chunk is lost at most this often, which delays it by 6.2 s.
+const MAX_LOSSES: u32 = 5;
+
 /// The bandwidth limit of one direction of a link. All connections share it.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct BandwidthLimit {
@@ -55,6 +61,12 @@ pub(crate) fn arrival(sent: Duration, draw: f64, way: &Impairment) -> Duration {
     sent + way.latency() + way.jitter().mul_f64(draw.clamp(0.0, 1.0))
 }
 
+/// How long losses delay a chunk. `draw` returns a new number from 0 to 99 at each call.
+pub(crate) fn retransmissions(way: &Impairment, mut draw: impl FnMut() -> u8) -> Duration {
+    let losses = (0..MAX_LOSSES).take_while(|_| way.loss_percent > 0 && draw() < way.loss_percent);
+    losses.map(|nth| RETRANSMISSION * (1 << nth)).sum()
+}
+
 #[cfg(test)]
 mod tests {
     use std::num::NonZeroU64;
@@ -73,7 +85,7 @@ mod tests {
                 latency_us,
                 jitter_us,
                 bytes_per_s: rate.and_then(NonZeroU64::new),
-                black_hole: false,
+                ..Impairment::default()
             })
     }
 
@@ -81,6 +93,21 @@ mod tests {
     /// the draw for the jitter.
     fn chunks() -> impl Strategy<Value = Vec<(u64, usize, f64)>> {
         prop::collection::vec((0_u64..50_000, 1_usize..100_000, 0.0..1.0), 1..80)
+    }
+
+    #[test]
+    fn each_further_loss_of_a_chunk_doubles_its_wait() {
+        let way = Impairment {
+            loss_percent: 10,
+            ..Impairment::default()
+        };
+        let delay_ms = |draws: &[u8]| {
+            let mut draws = draws.iter().copied();
+            retransmissions(&way, || draws.next().unwrap_or(0)).as_millis()
+        };
+        assert_eq!(delay_ms(&[10]), 0);
+        assert_eq!(delay_ms(&[9, 9, 10]), 600);
+        assert_eq!(delay_ms(&[]), 6_200);
     }
 
     proptest! {

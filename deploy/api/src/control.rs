@@ -43,6 +43,8 @@ pub enum Command {
     Heal(String),
     HealAll,
     ActiveFaults,
+    /// Asks which of these processes are not ready.
+    Unready(Vec<String>),
     /// Plans a region of the topology file at this absolute path, and opens its links.
     AddRegion(String, PathBuf),
     /// Restarts a service with its current settings.
@@ -134,7 +136,16 @@ impl Control {
 
     /// Returns the started processes that wait for others that are down.
     pub fn start(&self, processes: &[String]) -> ControlResult<Vec<String>> {
-        match self.send(Command::Start(processes.to_vec()))? {
+        self.not_ready_after(Command::Start(processes.to_vec()))
+    }
+
+    /// Those of the processes that do not run, or do not work yet.
+    pub fn unready(&self, processes: &[String]) -> ControlResult<Vec<String>> {
+        self.not_ready_after(Command::Unready(processes.to_vec()))
+    }
+
+    fn not_ready_after(&self, command: Command) -> ControlResult<Vec<String>> {
+        match self.send(command)? {
             Reply::Started(early) => Ok(early),
             other => Err(unexpected(&other)),
         }
@@ -154,7 +165,8 @@ impl Control {
         .map(drop)
     }
 
-    /// Returns when the processes work again. Succeeds even if the lease has expired.
+    /// Returns when the processes run again, unless another fault keeps them down. Succeeds even if
+    /// the lease has expired.
     pub fn heal(&self, id: &str) -> ControlResult<()> {
         self.send(Command::Heal(id.to_owned())).map(drop)
     }

@@ -16,7 +16,9 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 
 pub use control::{Command, Control, ControlAddress, ControlError, MAX_LINE_BYTES, Reply, Request};
-pub use fault::{ActiveFault, LeasedFault, MAX_LEASE, MIN_VOTERS, ProcessFault};
+pub use fault::{
+    ActiveFault, Damage, LeasedFault, MAX_LEASE, MIN_VOTERS, POWER_CUT_DELAY, ProcessFault,
+};
 pub use lease::{Leases, MAX_FAULTS, TooManyFaults};
 pub use process::{children, cpu_time, started};
 

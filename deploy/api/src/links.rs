@@ -47,6 +47,9 @@ pub struct LinkView {
     pub backward_bytes: u64,
     /// How often a connection waited for bandwidth.
     pub throttled: u64,
+    /// Chunks that were lost at least once.
+    #[serde(default)]
+    pub lost: u64,
 }
 
 /// `PUT /v1/faults/{id}`.

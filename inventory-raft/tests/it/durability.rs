@@ -11,6 +11,7 @@ use std::{
     time::Duration,
 };
 
+use disk_faults::Switch;
 use inventory_api::Consistency;
 use storefront_types::ReservationId;
 use test_support::{eventually, until};
@@ -195,9 +196,9 @@ async fn entries_that_survived_a_kill_or_a_failed_sync_survive_the_next_power_cu
         let disk = cluster.nodes[stopped].disk.clone().unwrap();
         let switch = |on| {
             if fails_to_sync {
-                disk.set_sync_fails(on)
+                disk.switch(Switch::SyncFails, on)
             } else {
-                disk.set_sync_lies(on)
+                disk.switch(Switch::SyncLies, on)
             }
         };
         switch(true).unwrap();
@@ -205,7 +206,7 @@ async fn entries_that_survived_a_kill_or_a_failed_sync_survive_the_next_power_cu
             .disk
             .as_ref()
             .unwrap()
-            .set_sync_lies(true)
+            .switch(Switch::SyncLies, true)
             .unwrap();
         let id = Uuid::now_v7();
         assert!(is_ok(
@@ -249,7 +250,11 @@ async fn a_power_cut_without_syncs_loses_purchases() {
     let mut cluster = Cluster::with(&[], true).await;
     let client = cluster.client();
     for node in &cluster.nodes {
-        node.disk.as_ref().unwrap().set_sync_lies(true).unwrap();
+        node.disk
+            .as_ref()
+            .unwrap()
+            .switch(Switch::SyncLies, true)
+            .unwrap();
     }
     receive(&client, "cup", 50).await;
     let id = Uuid::now_v7();
@@ -288,9 +293,9 @@ async fn a_node_whose_disk_is_full_or_fails_to_sync_stops_and_comes_back() {
             let disk = cluster.nodes[at].disk.clone().unwrap();
             let switch = |on| {
                 if fails_to_sync {
-                    disk.set_sync_fails(on)
+                    disk.switch(Switch::SyncFails, on)
                 } else {
-                    disk.set_full(on)
+                    disk.switch(Switch::Full, on)
                 }
             };
             switch(true).unwrap();

@@ -2,6 +2,7 @@
 
 use std::{fs, process::Command, sync::Arc, time::Duration};
 
+use disk_faults::Switch;
 use fault_proxy::{Condition, Fault, Impairment, LinkSpec, Links};
 use inventory_api::{Alarms, ReserveRequest, paths};
 use storefront_types::ReservationId;
@@ -176,7 +177,7 @@ async fn a_leader_that_refuses_only_new_clients_hands_over() {
 async fn a_leader_whose_syncs_hang_hands_over_although_nobody_buys() {
     let (cluster, _links) = linked(&[]).await;
     let disk = cluster.nodes[0].disk.as_ref().unwrap();
-    disk.set_sync_hangs(true).unwrap();
+    disk.switch(Switch::SyncDelayMs, true).unwrap();
     leader_leaves(&cluster, 0).await;
     leader_raises(
         &cluster,
@@ -191,7 +192,7 @@ async fn a_leader_whose_syncs_hang_hands_over_although_nobody_buys() {
     .await;
     let own: Alarms = cluster.ask(0, paths::admin::ALARMS).await.unwrap();
     assert_eq!(Vec::from_iter(own.items.iter().map(|of| of.node_id)), [1]);
-    disk.set_sync_hangs(false).unwrap();
+    disk.switch(Switch::SyncDelayMs, false).unwrap();
     alarms_end(&cluster).await;
     cluster.level().await;
 }

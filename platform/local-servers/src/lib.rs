@@ -23,7 +23,10 @@ pub use install::{
 pub use patroni::{Location, Passwords, Patroni};
 pub use postgres::{
     Postgres, PostgresPrograms, move_old_data, password_hash, postgres_client, postmaster,
+    share_with_postgres,
 };
 pub use programs::is_reachable_for_all;
 pub use redis::{REPAIR_REDIS, Redis};
-pub use spawn::{ServerError, free_listener, free_port, guarded, serve, write_private};
+pub use spawn::{
+    Environment, ServerError, free_listener, free_port, guarded, serve, write_private,
+};

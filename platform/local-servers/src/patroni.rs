@@ -13,7 +13,7 @@ use serde_json::{Value, json};
 use crate::{
     postgres::{USER, give_to_postgres, path_for_postgres, programs_for},
     programs, readiness,
-    spawn::{ServerError, guarded, serve, write_private},
+    spawn::{Environment, ServerError, guarded, serve, write_private},
 };
 
 /// Seconds between Patroni's checks of PostgreSQL and etcd.
@@ -104,7 +104,7 @@ impl Patroni {
 
     /// Returns when Patroni's REST API accepts connections, which is before [`Self::readiness`].
     pub fn start(&self, log: &Path) -> Result<Child, ServerError> {
-        self.start_at(&self.own_ports(), log)
+        self.start_at(&self.own_ports(), &[], log)
     }
 
     fn own_ports(&self) -> Location {
@@ -121,7 +121,12 @@ impl Patroni {
     }
 
     /// Like [`Self::start`], for a member behind proxies.
-    pub fn start_at(&self, location: &Location, log: &Path) -> Result<Child, ServerError> {
+    pub fn start_at(
+        &self,
+        location: &Location,
+        environment: &Environment,
+        log: &Path,
+    ) -> Result<Child, ServerError> {
         let file = self.directory.join(CONFIGURATION);
         let postgres = programs_for(&self.directory.join("data"))?;
         let failed = |source| ServerError::File {
@@ -146,7 +151,7 @@ impl Patroni {
         let mut command = guarded(&programs::patroni(), Some(USER), "TERM");
         // Python returns to its working directory by the real path.
         command.current_dir("/");
-        command.arg(seen_file);
+        command.envs(environment.iter().cloned()).arg(seen_file);
         serve(command, "patroni", self.rest, log)
     }
 

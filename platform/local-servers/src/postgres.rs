@@ -22,7 +22,7 @@ pub use move_data::move_old_data;
 pub use programs::{PostgresPrograms, postgres_client};
 pub(crate) use reach::path_for_postgres;
 
-use crate::spawn::{ServerError, guarded, log_to, serve, write_private};
+use crate::spawn::{Environment, ServerError, guarded, log_to, serve, write_private};
 use programs::version_of_data;
 
 /// The system user that Debian's package creates. PostgreSQL refuses to run as root.
@@ -64,7 +64,18 @@ impl Postgres {
         password: &str,
         log: &Path,
     ) -> Result<Self, ServerError> {
-        Self::start_with(DURABLE, directory, port, password, log)
+        Self::start_in(&[], directory, port, password, log)
+    }
+
+    /// Like [`Postgres::start`], with more environment variables for the server.
+    pub fn start_in(
+        environment: &Environment,
+        directory: &Path,
+        port: u16,
+        password: &str,
+        log: &Path,
+    ) -> Result<Self, ServerError> {
+        Self::start_with(DURABLE, environment, directory, port, password, log)
     }
 
     /// Like [`Postgres::start`], but a power failure corrupts the data. Only for tests.
@@ -74,11 +85,12 @@ impl Postgres {
         password: &str,
         log: &Path,
     ) -> Result<Self, ServerError> {
-        Self::start_with(DISPOSABLE, directory, port, password, log)
+        Self::start_with(DISPOSABLE, &[], directory, port, password, log)
     }
 
     fn start_with(
         durability: &[&str],
+        environment: &Environment,
         directory: &Path,
         port: u16,
         password: &str,
@@ -96,12 +108,21 @@ impl Postgres {
             fs::rename(&unfinished, &data).map_err(|source| file_error(&data, source))?;
         }
         remove_stale_lock(&data).map_err(|source| file_error(&data, source))?;
-        Self::run(durability, &programs, &data, port, password, log)
+        Self::run(
+            durability,
+            environment,
+            &programs,
+            &data,
+            port,
+            password,
+            log,
+        )
     }
 
     /// Starts a server with existing data.
     fn run(
         durability: &[&str],
+        environment: &Environment,
         programs: &PostgresPrograms,
         data: &Path,
         port: u16,
@@ -112,6 +133,7 @@ impl Postgres {
         if let Some(libraries) = &programs.libraries {
             command.env("LD_LIBRARY_PATH", libraries);
         }
+        command.envs(environment.iter().cloned());
         command.arg("-D").arg(through_parent(data)?);
         command.args(["-p", &port.to_string()]);
         let settings = [
@@ -351,6 +373,12 @@ pub(crate) fn give_to_postgres(directory: &Path) -> Result<(), ServerError> {
         .arg(format!("{USER}:{USER}"))
         .arg(directory);
     run(command, "chown", &PathBuf::from("/dev/null"))
+}
+
+/// Gives a directory to PostgreSQL's user, and returns the path by which that user reaches it.
+pub fn share_with_postgres(directory: &Path) -> Result<PathBuf, ServerError> {
+    give_to_postgres(directory)?;
+    path_for_postgres(directory)
 }
 
 fn run(mut command: Command, program: &str, log: &Path) -> Result<(), ServerError> {

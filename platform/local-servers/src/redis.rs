@@ -9,7 +9,7 @@ use std::{
 
 use crate::{
     programs,
-    spawn::{ServerError, guarded, log_file, serve, write_private},
+    spawn::{Environment, ServerError, guarded, log_file, serve, write_private},
 };
 
 /// A POSIX shell script that repairs the append-only file of a stopped Redis. Its only argument is
@@ -52,13 +52,14 @@ pub struct Redis {
 impl Redis {
     /// Without a password, for tests.
     pub fn start(directory: &Path, port: u16, log: &Path) -> Result<Self, ServerError> {
-        Self::start_with(directory, port, None, log)
+        Self::start_with(directory, port, None, &[], log)
     }
 
     pub fn start_with(
         directory: &Path,
         port: u16,
         password: Option<&str>,
+        environment: &Environment,
         log: &Path,
     ) -> Result<Self, ServerError> {
         fs::create_dir_all(directory).map_err(|source| ServerError::File {
@@ -67,6 +68,7 @@ impl Redis {
         })?;
         repair(directory, log)?;
         let mut command = guarded(&programs::redis(), None, "TERM");
+        command.envs(environment.iter().cloned());
         if let Some(password) = password {
             // All users can read command lines.
             let path = directory.join("password.conf");
@@ -160,7 +162,7 @@ mod tests {
         let data = folder.path().join("data");
         let log = folder.path().join("log");
         let port = free_port().unwrap();
-        let mut redis = Redis::start_with(&data, port, Some("secret"), &log).unwrap();
+        let mut redis = Redis::start_with(&data, port, Some("secret"), &[], &log).unwrap();
         let refusal = ask(&redis, "KEYS *").unwrap();
         assert!(refusal.starts_with("-NOAUTH"), "{refusal}");
         eventually_blocking("the key to be readable with the password", || {

@@ -91,6 +91,9 @@ pub fn free_listener() -> io::Result<TcpListener> {
     bound.ok_or_else(|| io::ErrorKind::AddrInUse.into())
 }
 
+/// Variables that a server gets in addition to those of this process.
+pub type Environment = [(&'static str, String)];
+
 /// Finds a free port of the loopback interface.
 pub fn free_port() -> io::Result<u16> {
     Ok(free_listener()?.local_addr()?.port())

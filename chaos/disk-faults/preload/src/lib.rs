@@ -1,5 +1,5 @@
-//! A library for `LD_PRELOAD`. It wraps libc's file functions and journals every change to the
-//! watched directory.
+//! A library for `LD_PRELOAD`. It wraps libc's file functions, to journal or disturb the changes to
+//! the watched directory, and its wall clock.
 //!
 //! It has no dependencies, because their file operations would pass through these wrappers too.
 
@@ -8,19 +8,40 @@
     reason = "replacing functions of libc needs exported C symbols"
 )]
 
+mod clock;
 #[path = "../../src/journal.rs"]
 #[allow(dead_code, reason = "only disk-faults reads the journal")]
 mod journal;
 mod real;
+#[path = "../../src/switch.rs"]
+#[allow(unreachable_pub, reason = "disk-faults exports the switches")]
+mod switch;
+mod switches;
 mod watch;
 
 use std::{
     ffi::{CStr, c_char, c_int, c_void},
     sync::atomic::Ordering,
+    time::{Duration, Instant},
 };
 
 use real::{Iovec, real};
-use watch::{Watch, watch};
+use switch::Switch;
+use watch::watch;
+
+/// Runs before the program does, so that no signal handler has to prepare anything.
+#[used]
+#[unsafe(link_section = ".init_array")]
+static START: extern "C" fn() = start;
+
+extern "C" fn start() {
+    real();
+    watch::start();
+    switches::map();
+}
+
+/// A delayed sync notices within this time that its delay has ended.
+const POLL_INTERVAL: Duration = Duration::from_millis(5);
 
 /// `ENOSPC` and `EIO` of errno(3) on Linux.
 const ENOSPC: c_int = 28;
@@ -33,11 +54,11 @@ fn fail(errno: c_int) -> isize {
 
 /// Journals the write. Returns true if the simulated disk is full.
 fn before_write(fd: c_int, offset: Option<u64>, length: usize) -> bool {
-    let Some(watch) = watch() else { return false };
-    if !watch.is_watched(fd) {
+    let matters = Switch::Journal.is_on() || Switch::Full.is_on();
+    let Some(watch) = watch().filter(|watch| matters && watch.is_watched(fd)) else {
         return false;
-    }
-    if watch.is_full() {
+    };
+    if Switch::Full.hits() {
         return true;
     }
     watch.journal_write(fd, offset, length);
@@ -92,6 +113,18 @@ pub unsafe extern "C" fn pwrite64(
 }
 
 /// # Safety
+/// As pwrite(2). C programs such as PostgreSQL use this name.
+#[unsafe(no_mangle)]
+pub unsafe extern "C" fn pwrite(
+    fd: c_int,
+    bytes: *const c_void,
+    length: usize,
+    offset: i64,
+) -> isize {
+    unsafe { pwrite64(fd, bytes, length, offset) }
+}
+
+/// # Safety
 /// As ftruncate(2).
 #[unsafe(no_mangle)]
 pub unsafe extern "C" fn ftruncate64(fd: c_int, length: i64) -> c_int {
@@ -105,13 +138,18 @@ fn synced(fd: c_int, sync: impl FnOnce() -> c_int) -> c_int {
     let Some(watch) = watch().filter(|watch| watch.is_watched(fd)) else {
         return sync();
     };
-    watch.wait_while_sync_hangs();
-    if watch.sync_fails() {
+    if Switch::SyncDelayMs.hits() {
+        let began = Instant::now();
+        while began.elapsed() < Duration::from_millis(Switch::SyncDelayMs.value().unsigned_abs()) {
+            std::thread::sleep(POLL_INTERVAL);
+        }
+    }
+    if Switch::SyncFails.hits() {
         watch.journal_failed_sync(fd);
         real::set_errno(EIO);
         return -1;
     }
-    if watch.sync_lies() {
+    if Switch::SyncLies.hits() {
         return 0;
     }
     let upto = watch.entries.load(Ordering::SeqCst);
@@ -149,7 +187,7 @@ pub unsafe extern "C" fn open64(path: *const c_char, flags: c_int, mode: u32) ->
         .into_owned();
     let watched = watch().filter(|watch| watch.is_below(&name));
     let is_new = watched.is_some() && flags & O_CREAT != 0 && !std::path::Path::new(&name).exists();
-    if is_new && watched.is_some_and(Watch::is_full) {
+    if is_new && Switch::Full.hits() {
         real::set_errno(ENOSPC);
         return -1;
     }

@@ -5,6 +5,8 @@ use std::{
     sync::OnceLock,
 };
 
+use crate::clock::Time;
+
 /// `struct iovec` of readv(2).
 #[repr(C)]
 pub struct Iovec {
@@ -20,6 +22,7 @@ type Sync = unsafe extern "C" fn(c_int) -> c_int;
 type Open64 = unsafe extern "C" fn(*const c_char, c_int, u32) -> c_int;
 type Rename = unsafe extern "C" fn(*const c_char, *const c_char) -> c_int;
 type Unlink = unsafe extern "C" fn(*const c_char) -> c_int;
+type ClockGettime = unsafe extern "C" fn(c_int, *mut Time) -> c_int;
 
 pub(crate) struct Real {
     pub(crate) write: Write,
@@ -31,6 +34,7 @@ pub(crate) struct Real {
     pub(crate) open64: Open64,
     pub(crate) rename: Rename,
     pub(crate) unlink: Unlink,
+    pub(crate) clock_gettime: ClockGettime,
 }
 
 unsafe extern "C" {
@@ -48,8 +52,14 @@ fn next(name: &CStr) -> *mut c_void {
     found
 }
 
+static REAL: OnceLock<Real> = OnceLock::new();
+
+/// For callers that dlsym may reach, because it allocates.
+pub(crate) fn real_if_known() -> Option<&'static Real> {
+    REAL.get()
+}
+
 pub(crate) fn real() -> &'static Real {
-    static REAL: OnceLock<Real> = OnceLock::new();
     // SAFETY: the types match the functions' manual pages.
     REAL.get_or_init(|| unsafe {
         Real {
@@ -62,6 +72,7 @@ pub(crate) fn real() -> &'static Real {
             open64: std::mem::transmute::<*mut c_void, Open64>(next(c"open64")),
             rename: std::mem::transmute::<*mut c_void, Rename>(next(c"rename")),
             unlink: std::mem::transmute::<*mut c_void, Unlink>(next(c"unlink")),
+            clock_gettime: std::mem::transmute::<*mut c_void, ClockGettime>(next(c"clock_gettime")),
         }
     })
 }

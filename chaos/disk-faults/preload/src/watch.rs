@@ -17,18 +17,14 @@ use std::{
 };
 
 use crate::{
-    journal::{
-        FULL, JOURNAL, NO_JOURNAL_VARIABLE, Operation, STATE_VARIABLE, SYNC_FAILS, SYNC_HANGS,
-        SYNC_LIES, WATCHED_VARIABLE,
-    },
+    journal::{JOURNAL, KEPT, Operation},
     real::real,
+    switch::{STATE_VARIABLE, Switch, WATCHED_VARIABLE},
 };
 
 pub(crate) struct Watch {
     watched: PathBuf,
     state: PathBuf,
-    /// If false, only the switches work (full disk, failing syncs).
-    journals: bool,
     journal: Mutex<File>,
     /// Number of entries in the journal.
     pub(crate) entries: AtomicUsize,
@@ -36,21 +32,15 @@ pub(crate) struct Watch {
     kept: AtomicUsize,
 }
 
-/// Returns `None` if the environment variables of the journal are not set.
+static WATCH: OnceLock<Watch> = OnceLock::new();
+
+pub(crate) fn start() -> Option<()> {
+    WATCH.set(Watch::start()?).ok()
+}
+
+/// Returns `None` if no directory is watched.
 pub(crate) fn watch() -> Option<&'static Watch> {
-    static WATCH: OnceLock<Option<Watch>> = OnceLock::new();
-    std::thread_local! { static STARTING: std::cell::Cell<bool> = const { std::cell::Cell::new(false) }; }
-    // `Watch::start` opens files, and so calls this function again.
-    if STARTING.get() {
-        return None;
-    }
-    let start = || {
-        STARTING.set(true);
-        let started = Watch::start();
-        STARTING.set(false);
-        started
-    };
-    WATCH.get_or_init(start).as_ref()
+    WATCH.get()
 }
 
 /// Wraps the caller's descriptor, and does not close it on drop.
@@ -77,11 +67,9 @@ impl Watch {
             rest = after;
         }
         let kept = AtomicUsize::new(entries);
-        let journals = std::env::var_os(NO_JOURNAL_VARIABLE).is_none();
         Some(Self {
             watched,
             state,
-            journals,
             journal: Mutex::new(journal),
             entries: AtomicUsize::new(entries),
             kept,
@@ -97,26 +85,8 @@ impl Watch {
             .is_ok_and(|path| path.starts_with(&self.watched))
     }
 
-    pub(crate) fn is_full(&self) -> bool {
-        self.state.join(FULL).exists()
-    }
-
-    pub(crate) fn sync_fails(&self) -> bool {
-        self.state.join(SYNC_FAILS).exists()
-    }
-
-    pub(crate) fn wait_while_sync_hangs(&self) {
-        while self.state.join(SYNC_HANGS).exists() {
-            std::thread::sleep(std::time::Duration::from_millis(20));
-        }
-    }
-
-    pub(crate) fn sync_lies(&self) -> bool {
-        self.state.join(SYNC_LIES).exists()
-    }
-
     fn add(&self, entry: &Operation) {
-        if !self.journals {
+        if !Switch::Journal.is_on() {
             return;
         }
         let journal = self.journal.lock().unwrap_or_else(PoisonError::into_inner);
@@ -143,7 +113,7 @@ impl Watch {
     /// Journals the bytes that a write of `length` bytes will replace. Without `offset`, the write
     /// begins at the descriptor's position.
     pub(crate) fn journal_write(&self, fd: c_int, offset: Option<u64>, length: usize) {
-        if !self.journals {
+        if !Switch::Journal.is_on() {
             return;
         }
         let mut file = borrowed(fd);
@@ -182,7 +152,7 @@ impl Watch {
     }
 
     pub(crate) fn journal_truncate(&self, fd: c_int, length: u64) {
-        if !self.journals {
+        if !Switch::Journal.is_on() {
             return;
         }
         let Ok(metadata) = borrowed(fd).metadata() else {
@@ -208,7 +178,7 @@ impl Watch {
     }
 
     pub(crate) fn journal_truncate_path(&self, path: &str) {
-        if !self.journals {
+        if !Switch::Journal.is_on() {
             return;
         }
         let mut before = Vec::new();
@@ -266,7 +236,7 @@ impl Watch {
     /// Hard-links a file into the state directory, so that its content survives a removal.
     fn keep(&self, path: &str) -> Option<String> {
         let name = format!(
-            "kept-{}-{}",
+            "{KEPT}{}-{}",
             std::process::id(),
             self.kept.fetch_add(1, Ordering::SeqCst)
         );
@@ -276,7 +246,7 @@ impl Watch {
     }
 
     pub(crate) fn journal_rename(&self, from: &str, to: &str) {
-        if !self.journals {
+        if !Switch::Journal.is_on() {
             return;
         }
         let kept = self.keep(to).unwrap_or_else(|| "-".to_owned());
@@ -289,7 +259,7 @@ impl Watch {
     }
 
     pub(crate) fn journal_remove(&self, path: &str) {
-        if !self.journals {
+        if !Switch::Journal.is_on() {
             return;
         }
         if let Some(kept) = self.keep(path) {

@@ -4,7 +4,7 @@
 
 use std::{fs, path::PathBuf, process::Command};
 
-use disk_faults::{DiskFaults, Undone};
+use disk_faults::{DiskFaults, Switch, Undone};
 
 struct Disk {
     _folder: tempfile::TempDir,
@@ -105,9 +105,9 @@ fn after_a_failed_sync_only_data_that_is_written_again_survives() {
         (format!("{write}; {sync}"), Some("one\n")),
     ] {
         assert!(disk.run(&write));
-        disk.faults.set_sync_fails(true).unwrap();
+        disk.faults.switch(Switch::SyncFails, true).unwrap();
         assert!(!disk.run(&sync));
-        disk.faults.set_sync_fails(false).unwrap();
+        disk.faults.switch(Switch::SyncFails, false).unwrap();
         assert!(disk.run(&next));
         assert_eq!(
             disk.read("file").as_deref(),
@@ -123,11 +123,11 @@ fn after_a_failed_sync_only_data_that_is_written_again_survives() {
 fn a_full_disk_and_ignored_syncs_can_be_simulated() {
     let disk = disk();
     let file = disk.data.join("file").display().to_string();
-    disk.faults.set_full(true).unwrap();
+    disk.faults.switch(Switch::Full, true).unwrap();
     assert!(!disk.run(&format!("echo one > {file}")));
-    disk.faults.set_full(false).unwrap();
+    disk.faults.switch(Switch::Full, false).unwrap();
     assert!(disk.run(&format!("echo one > {file}; sync {file}")));
-    disk.faults.set_sync_lies(true).unwrap();
+    disk.faults.switch(Switch::SyncLies, true).unwrap();
     assert!(disk.run(&format!("echo two >> {file}; sync {file}")));
     disk.faults.undo_unsynced().unwrap();
     assert_eq!(

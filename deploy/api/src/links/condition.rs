@@ -18,8 +18,15 @@ pub struct Impairment {
     /// A limit for all connections of the link together.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bytes_per_s: Option<NonZeroU64>,
+    /// The share of chunks that are lost, and arrive after TCP's retransmission.
+    #[serde(skip_serializing_if = "is_zero")]
+    pub loss_percent: u8,
     /// The proxy stops reading. The sender's TCP window fills up, and the sender sees no error.
     pub black_hole: bool,
+}
+
+fn is_zero(percent: &u8) -> bool {
+    *percent == 0
 }
 
 /// The condition of a link between two processes.
@@ -41,13 +48,14 @@ pub enum ConditionError {
     #[error("latency_us and jitter_us may be up to {} us each", MAX_DELAY.as_micros())]
     TooLong,
     #[error(
-        "the condition changes nothing; give at least one of latency_us, jitter_us, bytes_per_s, black_hole, reset, refuse"
+        "the condition changes nothing; give at least one of latency_us, jitter_us, bytes_per_s, loss_percent, black_hole, reset, refuse"
     )]
     Nothing,
 }
 
 impl Impairment {
-    /// Combines two impairments: their delays add up, and the lower bandwidth applies.
+    /// Combines two impairments: their delays add up, and the lower bandwidth and the higher loss
+    /// apply.
     #[must_use]
     pub fn and(self, other: Self) -> Self {
         let narrowest = [self.bytes_per_s, other.bytes_per_s]
@@ -58,6 +66,7 @@ impl Impairment {
             latency_us: self.latency_us.saturating_add(other.latency_us),
             jitter_us: self.jitter_us.saturating_add(other.jitter_us),
             bytes_per_s: narrowest,
+            loss_percent: self.loss_percent.max(other.loss_percent),
             black_hole: self.black_hole || other.black_hole,
         }
     }
@@ -155,6 +164,7 @@ mod tests {
                 latency_us,
                 jitter_us,
                 bytes_per_s: rate.and_then(NonZeroU64::new),
+                loss_percent: u8::from(black_hole),
                 black_hole,
             })
     }

@@ -18,7 +18,6 @@ use crate::{
     launcher::{
         certificates::Certificates,
         database::Database,
-        fault_points::FaultPoints,
         inventory_node::{Addresses, InventoryNode},
         links::Links,
         node_ids::NodeIds,
@@ -230,11 +229,6 @@ impl Nodes<'_> {
         let all = instances.of_kind(ProcessKind::Inventory).map(addresses);
         let data = self.dir.data_of(&own.name);
         service.flag("--data-dir", &text(&data));
-        if self.spec.fault_points {
-            let points = FaultPoints::of(self.dir, &own.name);
-            service.flag("--clock-offset-file", &text(&points.clock_file()));
-            service.environment.extend(points.environment(&data)?);
-        }
         service.node = Some(InventoryNode {
             dir: self.dir.clone(),
             plaintext: self.spec.inventory.plaintext,

@@ -78,11 +78,13 @@ fn reply(supervisor: &Supervisor, faults: &FaultLeases, command: Command) -> any
     match command {
         Command::Status => return Ok(Reply::Status(Box::new(supervisor.topology()))),
         Command::Start(names) => return Ok(Reply::Started(supervisor.start_all_of(&names)?)),
-        Command::ActiveFaults => return Ok(Reply::ActiveFaults(faults.active())),
+        Command::ActiveFaults => return Ok(Reply::ActiveFaults(faults.active(supervisor))),
+        Command::Unready(names) => {
+            return Ok(Reply::Started(faults.unready(supervisor, &names)));
+        }
         Command::AddRegion(region, file) => {
-            // Planning an inventory node heals its disk and its clock.
             ensure!(
-                faults.active().is_empty(),
+                faults.active(supervisor).is_empty(),
                 "faults are active; heal them first"
             );
             return Ok(Reply::Outdated(supervisor.add_region(&region, &file)?));

@@ -1,25 +1,31 @@
 //! Injects faults into processes, and heals them when their leases expire, even if `chaos` was
-//! killed.
+//! killed. A process can have several faults at once.
 
 mod process_tree;
+mod restarts;
 mod retries;
+mod storage;
 mod throttle;
 mod voters;
 
 use std::{
     collections::BTreeMap,
-    mem::discriminant,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     thread,
     time::{Duration, Instant},
 };
 
-use anyhow::{Context, bail, ensure};
-use deploy_api::{ActiveFault, LeasedFault, MAX_LEASE, Process, ProcessFault, ProcessKind};
+use anyhow::{Context, ensure};
+use deploy_api::{ActiveFault, LeasedFault, MAX_LEASE, Process, ProcessFault};
+use disk_faults::Switch;
 use rustix::process::Signal;
 
-use crate::launcher::{fault_points::FaultPoints, supervisor::Supervisor};
+use crate::launcher::{
+    fault_points::{FaultPoints, switch_of},
+    supervisor::Supervisor,
+};
 use process_tree::signal_tree;
+use restarts::{Restarts, keeps_down};
 use retries::RetriedLeases;
 use throttle::Throttle;
 use voters::Voters;
@@ -34,25 +40,31 @@ const MAX_PROCESSES: usize = 1_000;
 const MAX_CLOCK_MS: u64 = 24 * 3_600 * 1_000;
 
 pub(crate) struct FaultLeases {
-    leases: Mutex<RetriedLeases>,
-    throttles: Mutex<BTreeMap<String, Throttle>>,
+    leases: Arc<Mutex<RetriedLeases>>,
+    /// By the id of the fault.
+    traces: Mutex<BTreeMap<String, Trace>>,
     voters: Arc<Voters>,
-    /// Serialises the changes.
-    changing: Mutex<()>,
+    /// Its lock serialises the changes.
+    changing: Mutex<Restarts>,
     began: Instant,
+}
+
+/// What an active fault has set up.
+enum Trace {
+    Throttle(#[expect(dead_code, reason = "it works until it is dropped")] Throttle),
+    /// The hits of the fault's switch at each process, before the fault.
+    Hits(Switch, Vec<(Process, u64)>),
+    /// What it has done to the files of each process.
+    Effects(BTreeMap<String, String>),
 }
 
 impl Default for FaultLeases {
     fn default() -> Self {
-        let leases = Mutex::default();
-        let throttles = Mutex::default();
-        let voters = Arc::default();
-        let changing = Mutex::default();
         Self {
-            leases,
-            throttles,
-            voters,
-            changing,
+            leases: Arc::default(),
+            traces: Mutex::default(),
+            voters: Arc::default(),
+            changing: Mutex::default(),
             began: Instant::now(),
         }
     }
@@ -60,18 +72,6 @@ impl Default for FaultLeases {
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
-/// True if a process cannot have both faults at the same time. A process has four parts: whether it
-/// runs, its clock, its disk and its vote.
-fn same_part(one: &ProcessFault, other: &ProcessFault) -> bool {
-    let part = |fault: &ProcessFault| match fault {
-        ProcessFault::Clock { .. } => 1,
-        ProcessFault::DiskFull | ProcessFault::SyncFails => 2,
-        ProcessFault::Demoted => 3,
-        _ => 0,
-    };
-    discriminant(one) == discriminant(other) || part(one) == part(other)
 }
 
 fn check(leased: &LeasedFault) -> anyhow::Result<()> {
@@ -110,17 +110,17 @@ impl FaultLeases {
         let supervisor = supervisor.clone();
         let poll = move || loop {
             thread::sleep(POLL_INTERVAL);
-            let _one = lock(&faults.changing);
+            let mut restarts = lock(&faults.changing);
             let expired = lock(&faults.leases).expire(faults.began.elapsed());
-            for leased in expired {
+            for leased in &expired {
                 eprintln!(
                     "the lease of the fault {} expired; healing {}",
                     leased.id,
                     leased.processes.join(", ")
                 );
-                if let Err(error) = faults.heal_or_retry(&supervisor, &leased) {
-                    eprintln!("cannot heal the fault {} yet: {error:#}", leased.id);
-                }
+            }
+            if let Err(error) = faults.heal_or_retry(&supervisor, &expired, &mut restarts) {
+                eprintln!("cannot heal a fault yet: {error:#}");
             }
         };
         thread::Builder::new()
@@ -135,11 +135,12 @@ impl FaultLeases {
         leased: LeasedFault,
     ) -> anyhow::Result<()> {
         check(&leased)?;
-        let _one = lock(&self.changing);
+        let mut restarts = lock(&self.changing);
         let processes = processes(supervisor, &leased)?;
         // Reject impossible faults before they begin. Healing them would fail too, and be retried
         // forever.
-        check_support(supervisor, &leased, &processes)?;
+        self.check_support(supervisor, leased.fault, &processes)?;
+        let until = || self.began.elapsed() + Duration::from_millis(leased.lease_ms);
         {
             let mut leases = lock(&self.leases);
             ensure!(
@@ -147,25 +148,57 @@ impl FaultLeases {
                 "the fault {:?} already exists; heal it first",
                 leased.id
             );
-            let taken = leases.iter().find(|(_, other, _)| {
-                same_part(&other.fault, &leased.fault)
-                    && other
-                        .processes
-                        .iter()
-                        .any(|name| leased.processes.contains(name))
-            });
-            if let Some((id, ..)) = taken {
-                bail!("the fault {id:?} already affects one of these processes; heal it first");
+            leases.set(leased.clone(), until())?;
+        }
+        match self.apply(supervisor, &leased, &processes) {
+            Ok(trace) => {
+                lock(&self.traces).extend(trace.map(|trace| (leased.id.clone(), trace)));
+                // The client renews only after the reply, and a stop can take longer than a lease.
+                lock(&self.leases).renew(&leased.id, until());
+                Ok(())
             }
-            let until = self.began.elapsed() + Duration::from_millis(leased.lease_ms);
-            leases.set(leased.clone(), until)?;
+            Err(error) => {
+                lock(&self.leases).end(&leased.id);
+                let _ = self.heal_or_retry(supervisor, &[leased], &mut restarts);
+                Err(error)
+            }
         }
-        let done = self.apply(supervisor, &leased, &processes);
-        if done.is_err() {
-            lock(&self.leases).end(&leased.id);
-            let _ = self.heal_or_retry(supervisor, &leased);
+    }
+
+    fn check_support(
+        &self,
+        supervisor: &Supervisor,
+        fault: ProcessFault,
+        processes: &[Process],
+    ) -> anyhow::Result<()> {
+        for process in processes {
+            ensure!(
+                fault.applies_to(process.kind),
+                "{} cannot have this fault",
+                process.name
+            );
         }
-        done
+        let is_damage = matches!(fault, ProcessFault::Corrupt(_));
+        let needs_points = switch_of(fault).is_some() || fault == ProcessFault::PowerCut;
+        ensure!(
+            supervisor.has_fault_points() || !(needs_points || is_damage),
+            "faults of disks and clocks need a demo shop, because they could damage the data of a real one"
+        );
+        let takes_vote = |fault| matches!(fault, ProcessFault::Corrupt(_) | ProcessFault::Demoted);
+        // Two voters cannot replace one of them.
+        let conflict = self.active(supervisor).into_iter().find(|other| {
+            takes_vote(fault) && takes_vote(other.fault) && (is_damage || other.fault != fault)
+        });
+        if let Some(other) = conflict {
+            anyhow::bail!(
+                "the fault {:?} has taken the vote of an inventory node; heal it first",
+                other.id
+            );
+        }
+        match is_damage {
+            true => storage::check_replaceable(supervisor, processes),
+            false => Ok(()),
+        }
     }
 
     fn apply(
@@ -173,39 +206,54 @@ impl FaultLeases {
         supervisor: &Supervisor,
         leased: &LeasedFault,
         processes: &[Process],
-    ) -> anyhow::Result<()> {
+    ) -> anyhow::Result<Option<Trace>> {
+        let signal_all = |signal| processes.iter().try_for_each(|of| signal_tree(of, signal));
         match leased.fault {
-            ProcessFault::Down => {
-                let running = processes.iter().filter(|process| process.pid.is_some());
-                supervisor.kill_all(
-                    &running
-                        .map(|process| process.name.clone())
-                        .collect::<Vec<_>>(),
-                )?;
+            ProcessFault::Down => kill_running(supervisor, processes)?,
+            ProcessFault::Stopped => {
+                // A paused process would not get the signal.
+                signal_all(Signal::CONT)?;
+                supervisor.stop_all(&leased.processes)?;
             }
-            ProcessFault::Stopped => supervisor.stop_all(&leased.processes)?,
-            ProcessFault::Paused => processes
-                .iter()
-                .try_for_each(|process| signal_tree(process, Signal::STOP))?,
+            ProcessFault::Paused => signal_all(Signal::STOP)?,
             ProcessFault::Slow { stopped_percent } => {
-                self.slow(supervisor, leased, stopped_percent)?
+                return self.slow(supervisor, leased, stopped_percent).map(Some);
             }
             ProcessFault::SlowStart { stopped_percent } => {
-                supervisor.kill_all(&leased.processes)?;
-                self.slow(supervisor, leased, stopped_percent)?;
+                let killed = kill_running(supervisor, processes);
+                let throttle =
+                    killed.and_then(|()| self.slow(supervisor, leased, stopped_percent))?;
+                let running = processes.iter().filter(|process| process.pid.is_some());
                 // Do not wait until the processes are ready, because the fault delays that.
-                supervisor.begin_all(&leased.processes)?;
+                supervisor.begin_all(&Vec::from_iter(running.map(|of| of.name.clone())))?;
+                return Ok(Some(throttle));
             }
-            ProcessFault::Clock { offset_ms } => {
-                each(supervisor, processes, |points| points.set_clock(offset_ms))?
+            ProcessFault::Clock { .. }
+            | ProcessFault::DiskFull
+            | ProcessFault::SyncFails
+            | ProcessFault::SlowDisk { .. } => {
+                let (switch, _) = switch_of(leased.fault).context("the fault has no switch")?;
+                let before = |of: &Process| (of.clone(), hits(supervisor, of, switch));
+                let before = processes.iter().map(before).collect();
+                self.set_switches(supervisor, processes)?;
+                return Ok(Some(Trace::Hits(switch, before)));
             }
-            ProcessFault::DiskFull => each(supervisor, processes, |points| points.set_full(true))?,
-            ProcessFault::SyncFails => {
-                each(supervisor, processes, |points| points.set_sync_fails(true))?
+            ProcessFault::PowerCut => {
+                let lost = storage::cut_power(supervisor, processes)?;
+                return Ok(Some(Trace::Effects(lost)));
+            }
+            ProcessFault::Corrupt(damage) => {
+                let done = processes.iter().map(|node| {
+                    Ok((
+                        node.name.clone(),
+                        storage::damage(supervisor, node, damage)?,
+                    ))
+                });
+                return Ok(Some(Trace::Effects(done.collect::<anyhow::Result<_>>()?)));
             }
             ProcessFault::Demoted => self.voters.demote(supervisor, processes)?,
         }
-        Ok(())
+        Ok(None)
     }
 
     fn slow(
@@ -213,59 +261,86 @@ impl FaultLeases {
         supervisor: &Supervisor,
         leased: &LeasedFault,
         stopped_percent: u8,
-    ) -> anyhow::Result<()> {
-        let throttle = Throttle::start(
-            supervisor.clone(),
-            leased.processes.clone(),
-            stopped_percent,
-        )?;
-        lock(&self.throttles).insert(leased.id.clone(), throttle);
+    ) -> anyhow::Result<Trace> {
+        let leases = self.leases.clone();
+        let is_paused = move |name: &str| lock(&leases).of(name).contains(&ProcessFault::Paused);
+        let names = leased.processes.clone();
+        let throttle = Throttle::start(supervisor.clone(), names, stopped_percent, is_paused)?;
+        Ok(Trace::Throttle(throttle))
+    }
+
+    fn set_switches(&self, supervisor: &Supervisor, processes: &[Process]) -> anyhow::Result<()> {
+        for process in processes {
+            if let Some(points) = FaultPoints::of(supervisor.dir(), process) {
+                points.set(&lock(&self.leases).of(&process.name))?;
+            }
+        }
         Ok(())
     }
 
-    /// Heals a fault. If this fails, the background thread retries it.
-    fn heal_or_retry(&self, supervisor: &Supervisor, leased: &LeasedFault) -> anyhow::Result<()> {
-        let done = self.undo(supervisor, &leased.id, leased);
-        lock(&self.leases).record_attempt(leased, done.is_ok(), self.began.elapsed());
-        done
+    fn restart(&self, supervisor: &Supervisor, restarts: &mut Restarts) -> anyhow::Result<()> {
+        let is_kept_down = |name: &str| lock(&self.leases).of(name).into_iter().any(keeps_down);
+        restarts.start(supervisor, is_kept_down)
     }
 
-    fn undo(&self, supervisor: &Supervisor, id: &str, leased: &LeasedFault) -> anyhow::Result<()> {
-        let topology = supervisor.topology();
+    /// Heals faults whose leases are removed, even after a failure. The error lists all failures, which
+    /// the background thread retries.
+    fn heal_or_retry(
+        &self,
+        supervisor: &Supervisor,
+        all: &[LeasedFault],
+        restarts: &mut Restarts,
+    ) -> anyhow::Result<()> {
+        // No process may start while it still has one of these faults.
+        let undone = Vec::from_iter(all.iter().map(|leased| self.undo(supervisor, leased)));
+        all.iter()
+            .for_each(|leased| restarts.add(&leased.processes, leased.fault));
+        let started = self.restart(supervisor, restarts);
+        let mut failures = Vec::new();
+        for (leased, undone) in all.iter().zip(undone) {
+            let is_healed = undone.is_ok() && started.is_ok();
+            lock(&self.leases).record_attempt(leased, is_healed, self.began.elapsed());
+            failures.extend(
+                undone
+                    .err()
+                    .map(|error| format!("{}: {error:#}", leased.id)),
+            );
+        }
+        failures.extend(started.err().map(|error| format!("{error:#}")));
+        ensure!(failures.is_empty(), "{}", failures.join("; "));
+        Ok(())
+    }
+
+    fn undo(&self, supervisor: &Supervisor, leased: &LeasedFault) -> anyhow::Result<()> {
+        let trace = lock(&self.traces).remove(&leased.id);
         // Ignore processes that are no longer in the topology, so that the others still heal.
-        let processes: Vec<Process> = leased
-            .processes
-            .iter()
-            .filter_map(|name| topology.process(name).cloned())
-            .collect();
+        let mut processes = supervisor.topology().processes;
+        processes.retain(|process| leased.processes.contains(&process.name));
         match leased.fault {
-            ProcessFault::Down | ProcessFault::Stopped => start_missing(supervisor, &processes),
-            ProcessFault::Paused => processes
-                .iter()
-                .try_for_each(|process| signal_tree(process, Signal::CONT)),
-            ProcessFault::Slow { .. } | ProcessFault::SlowStart { .. } => {
-                // Drop resumes the processes.
-                drop(lock(&self.throttles).remove(id));
-                Ok(())
+            ProcessFault::Paused => {
+                let is_paused = |name| lock(&self.leases).of(name).contains(&ProcessFault::Paused);
+                let mut free = processes.iter().filter(|of| !is_paused(&of.name));
+                free.try_for_each(|process| signal_tree(process, Signal::CONT))
             }
-            ProcessFault::Clock { .. } => {
-                each(supervisor, &processes, |points| points.set_clock(0))
+            ProcessFault::Clock { .. }
+            | ProcessFault::DiskFull
+            | ProcessFault::SyncFails
+            | ProcessFault::SlowDisk { .. } => self.set_switches(supervisor, &processes),
+            // Without a trace, the node is not damaged, or an earlier attempt has discarded it.
+            ProcessFault::Corrupt(_) if trace.is_some() => {
+                let mut nodes = processes.iter();
+                nodes.try_for_each(|node| storage::discard(supervisor, node))
             }
-            ProcessFault::DiskFull => each(supervisor, &processes, |points| points.set_full(false)),
-            ProcessFault::SyncFails => each(supervisor, &processes, |points| {
-                points.set_sync_fails(false)
-            }),
             ProcessFault::Demoted => {
                 self.voters.promote(&leased.processes);
                 Ok(())
             }
-        }?;
-        // An inventory node stops when its disk fails, so start it again.
-        match leased.fault {
-            ProcessFault::DiskFull | ProcessFault::SyncFails => {
-                start_missing(supervisor, &processes)
-            }
-            _ => Ok(()),
+            ProcessFault::Down
+            | ProcessFault::Stopped
+            | ProcessFault::Slow { .. }
+            | ProcessFault::SlowStart { .. }
+            | ProcessFault::PowerCut
+            | ProcessFault::Corrupt(_) => Ok(()),
         }
     }
 
@@ -284,54 +359,51 @@ impl FaultLeases {
     }
 
     pub(crate) fn heal(&self, supervisor: &Supervisor, id: &str) -> anyhow::Result<()> {
-        let ended = {
-            let _one = lock(&self.changing);
-            let leased = lock(&self.leases).end(id);
-            leased
-                .map(|leased| self.heal_or_retry(supervisor, &leased).map(|()| leased))
-                .transpose()?
-        };
-        // Wait without the lock. Healing another fault may restore the quorum that this one needs.
-        if ended.is_some_and(|leased| leased.fault == ProcessFault::Demoted) {
-            self.voters.wait()
-        } else {
-            Ok(())
-        }
+        let mut restarts = lock(&self.changing);
+        let leased = lock(&self.leases).end(id);
+        self.heal_or_retry(supervisor, leased.as_slice(), &mut restarts)
     }
 
-    /// Tries to heal all faults, even after a failure. The error lists all failures.
     pub(crate) fn heal_all(&self, supervisor: &Supervisor) -> anyhow::Result<()> {
-        let mut failed: Vec<String> = {
-            let _one = lock(&self.changing);
+        let healed = {
+            let mut restarts = lock(&self.changing);
             let all = lock(&self.leases).end_all();
-            let undo = |leased: &LeasedFault| {
-                self.heal_or_retry(supervisor, leased)
-                    .err()
-                    .map(|error| format!("{}: {error:#}", leased.id))
-            };
-            all.iter().filter_map(undo).collect()
+            self.heal_or_retry(supervisor, &all, &mut restarts)
         };
-        failed.extend(self.voters.wait().err().map(|error| format!("{error:#}")));
-        ensure!(
-            failed.is_empty(),
-            "cannot heal all faults: {}",
-            failed.join("; ")
-        );
-        Ok(())
+        // Wait without the lock. Healing another fault may restore the quorum that a promotion needs.
+        let promoted = self.voters.wait();
+        healed.and(promoted).context("cannot heal all faults")
     }
 
     /// Resumes all processes, so that they can stop cleanly. Starts none.
     pub(crate) fn release(&self, supervisor: &Supervisor) {
         let _one = lock(&self.changing);
-        lock(&self.throttles).clear();
-        for leased in lock(&self.leases).end_all() {
-            for process in processes(supervisor, &leased).into_iter().flatten() {
-                let _ = signal_tree(&process, Signal::CONT);
+        let all = lock(&self.leases).end_all();
+        lock(&self.traces).clear();
+        for leased in all {
+            let processes = processes(supervisor, &leased).unwrap_or_default();
+            if switch_of(leased.fault).is_some() {
+                let _ = self.set_switches(supervisor, &processes);
+            }
+            for process in &processes {
+                let _ = signal_tree(process, Signal::CONT);
             }
         }
     }
 
-    pub(crate) fn active(&self) -> Vec<ActiveFault> {
+    /// Those of the processes that do not run, do not work yet, or do not vote yet.
+    pub(crate) fn unready(&self, supervisor: &Supervisor, names: &[String]) -> Vec<String> {
+        let mut unready = restarts::unready(&supervisor.topology(), names);
+        let learners = self.voters.pending_promotions().into_iter();
+        unready.extend(
+            learners
+                .flat_map(|of| of.processes)
+                .filter(|of| names.contains(of)),
+        );
+        unready
+    }
+
+    pub(crate) fn active(&self, supervisor: &Supervisor) -> Vec<ActiveFault> {
         let now = self.began.elapsed();
         let view = |(id, leased, until): (&str, &LeasedFault, Duration)| ActiveFault {
             id: id.to_owned(),
@@ -341,11 +413,45 @@ impl FaultLeases {
             reason: (leased.fault == ProcessFault::Demoted)
                 .then(|| self.voters.error_of(&leased.processes))
                 .flatten(),
+            effects: BTreeMap::new(),
         };
         let mut active: Vec<ActiveFault> = lock(&self.leases).iter().map(view).collect();
+        for fault in &mut active {
+            if let Some(trace) = lock(&self.traces).get(&fault.id) {
+                fault.effects = trace.effects(supervisor);
+            }
+        }
         active.extend(self.voters.pending_promotions());
         active
     }
+}
+
+impl Trace {
+    fn effects(&self, supervisor: &Supervisor) -> BTreeMap<String, String> {
+        match self {
+            Self::Throttle(_) => BTreeMap::new(),
+            Self::Effects(effects) => effects.clone(),
+            Self::Hits(switch, before) => {
+                let what = match switch {
+                    Switch::ClockOffsetMs => "readings of its clock were wrong",
+                    Switch::SyncDelayMs => "syncs were delayed",
+                    Switch::SyncFails | Switch::SyncLies => "syncs failed",
+                    Switch::Full | Switch::Journal => "writes failed",
+                };
+                let effect = |(process, before): &(Process, u64)| {
+                    let count = hits(supervisor, process, *switch).saturating_sub(*before);
+                    (count > 0).then(|| (process.name.clone(), format!("{count} {what}")))
+                };
+                before.iter().filter_map(effect).collect()
+            }
+        }
+    }
+}
+
+fn hits(supervisor: &Supervisor, process: &Process, switch: Switch) -> u64 {
+    let points = FaultPoints::of(supervisor.dir(), process);
+    let hits = points.and_then(|points| points.hits(switch).ok());
+    hits.unwrap_or_default()
 }
 
 /// The current state of the affected processes.
@@ -360,48 +466,10 @@ fn processes(supervisor: &Supervisor, leased: &LeasedFault) -> anyhow::Result<Ve
     leased.processes.iter().map(find).collect()
 }
 
-fn check_support(
-    supervisor: &Supervisor,
-    leased: &LeasedFault,
-    processes: &[Process],
-) -> anyhow::Result<()> {
-    let needs_points = matches!(
-        leased.fault,
-        ProcessFault::Clock { .. } | ProcessFault::DiskFull | ProcessFault::SyncFails
-    );
-    let has_points = || {
-        let are_nodes = processes
-            .iter()
-            .all(|process| process.kind == ProcessKind::Inventory && process.data_dir.is_some());
-        supervisor.has_fault_points() && are_nodes
-    };
-    ensure!(
-        !needs_points || has_points(),
-        "disk and clock faults need inventory nodes, and a topology with fault points"
-    );
-    Ok(())
-}
-
-fn start_missing(supervisor: &Supervisor, processes: &[Process]) -> anyhow::Result<()> {
-    let missing = processes
-        .iter()
-        .filter(|process| process.pid.is_none())
-        .map(|process| process.name.clone());
-    let missing: Vec<String> = missing.collect();
-    if missing.is_empty() {
-        Ok(())
-    } else {
-        supervisor.start_all_of(&missing).map(drop)
-    }
-}
-
-/// Changes the fault points of each process.
-fn each(
-    supervisor: &Supervisor,
-    processes: &[Process],
-    set: impl Fn(&FaultPoints) -> std::io::Result<()>,
-) -> anyhow::Result<()> {
-    processes
-        .iter()
-        .try_for_each(|process| Ok(set(&FaultPoints::of(supervisor.dir(), &process.name))?))
+/// Kills those that run now.
+fn kill_running(supervisor: &Supervisor, processes: &[Process]) -> anyhow::Result<()> {
+    let topology = supervisor.topology();
+    let now = processes.iter().filter_map(|of| topology.process(&of.name));
+    let running = now.filter(|process| process.pid.is_some());
+    supervisor.kill_all(&Vec::from_iter(running.map(|of| of.name.clone())))
 }

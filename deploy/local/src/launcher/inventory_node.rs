@@ -137,14 +137,17 @@ impl InventoryNode {
     }
 }
 
+/// True until a new node is a voter.
+pub(crate) fn is_joining(node: &Process) -> anyhow::Result<bool> {
+    let data = node.data_dir.as_ref().and_then(|own| own.parent());
+    let ids = NodeIds::read(data.context("the node has no data")?)?;
+    Ok(ids.joining.contains(&node.region))
+}
+
 pub(crate) fn wait_until_voter(node: &Process) -> anyhow::Result<()> {
     let name = &node.name;
-    let data = node.data_dir.as_ref().and_then(|own| own.parent());
     let began = Instant::now();
-    while NodeIds::read(data.context("the node has no data")?)?
-        .joining
-        .contains(&node.region)
-    {
+    while is_joining(node)? {
         ensure!(
             began.elapsed() < LIMIT,
             "{name} is no voter yet, and goes on trying; see `{} logs {name}`",
@@ -158,6 +161,11 @@ pub(crate) fn wait_until_voter(node: &Process) -> anyhow::Result<()> {
 /// Stops a node, and sets its data aside. Returns the id with which it joins at its next start.
 pub(crate) fn retire(control: &Control, node: &Process) -> anyhow::Result<u64> {
     control.stop(slice::from_ref(&node.name))?;
+    set_aside(node)
+}
+
+/// Like [`retire`], for a node that does not run.
+pub(crate) fn set_aside(node: &Process) -> anyhow::Result<u64> {
     let own = node.data_dir.as_ref().context("the node has no data")?;
     let data = own.parent().context("the topology has no data")?;
     let id = NodeIds::change(data, |ids| ids.renew(&node.region))?;

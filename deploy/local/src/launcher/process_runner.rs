@@ -16,7 +16,8 @@ use std::{
 
 use deploy_api::{ProcessKind, children};
 use local_servers::{
-    Haproxy, HttpRouter, Location, Patroni, Postgres, Redis, guarded, postmaster, readiness,
+    Environment, Haproxy, HttpRouter, Location, Patroni, Postgres, Redis, guarded, postmaster,
+    readiness,
 };
 use rustix::process::{Pid, Signal, kill_process};
 
@@ -71,6 +72,14 @@ pub(crate) enum Kind {
     },
 }
 
+/// How a process starts.
+pub(crate) struct Launch {
+    pub(crate) kind: Kind,
+    pub(crate) log: PathBuf,
+    /// The variables of its fault points.
+    pub(crate) environment: Vec<(&'static str, String)>,
+}
+
 /// The state that a start waits for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Until {
@@ -98,7 +107,7 @@ pub(crate) struct ProcessRunner {
 }
 
 impl ProcessRunner {
-    pub(crate) fn new(name: &str, kind: Kind, log: PathBuf) -> std::io::Result<Self> {
+    pub(crate) fn new(name: &str, launch: Launch) -> std::io::Result<Self> {
         let (requests, received) = mpsc::channel();
         let pid = Arc::new(Mutex::new(None));
         let stops = Arc::new(AtomicUsize::new(0));
@@ -109,11 +118,11 @@ impl ProcessRunner {
         thread::Builder::new()
             .name(name.to_owned())
             .spawn(move || {
-                scheduling::prepare_thread(match &kind {
+                scheduling::prepare_thread(match &launch.kind {
                     Kind::Service(service, _) => Some(service.program),
                     _ => None,
                 });
-                run_requests(kind, &changed, &log, &shared, &waiting, &received);
+                run_requests(launch, &changed, &shared, &waiting, &received);
             })?;
         Ok(Self {
             requests,
@@ -175,9 +184,8 @@ impl ProcessRunner {
 }
 
 fn run_requests(
-    mut kind: Kind,
+    mut launch: Launch,
     next: &Mutex<Option<Kind>>,
-    log: &PathBuf,
     pid: &Mutex<Option<u32>>,
     stops: &AtomicUsize,
     requests: &mpsc::Receiver<Request>,
@@ -195,8 +203,8 @@ fn run_requests(
                     false => {
                         publish(&None);
                         let next = next.lock().unwrap_or_else(PoisonError::into_inner).take();
-                        kind = next.unwrap_or(kind);
-                        start(&kind, log, &mut child, pid, stops, until)
+                        launch.kind = next.unwrap_or(launch.kind);
+                        start(&launch, &mut child, pid, stops, until)
                     }
                 };
                 publish(&child);
@@ -204,7 +212,7 @@ fn run_requests(
             }
             Request::Kill(reply) => {
                 let done = match &mut child {
-                    Some(running) => end(running, &kind, Signal::KILL),
+                    Some(running) => end(running, &launch.kind, Signal::KILL),
                     None => Err("it does not run".to_owned()),
                 };
                 child = None;
@@ -214,12 +222,12 @@ fn run_requests(
             Request::Stop(reply) => {
                 stops.fetch_sub(1, Ordering::AcqRel);
                 if let Some(running) = &mut child {
-                    let signal = if matches!(kind, Kind::Postgres { .. }) {
+                    let signal = if matches!(launch.kind, Kind::Postgres { .. }) {
                         Signal::INT
                     } else {
                         Signal::TERM
                     };
-                    let _ = end(running, &kind, signal);
+                    let _ = end(running, &launch.kind, signal);
                 }
                 child = None;
                 publish(&child);
@@ -243,13 +251,17 @@ fn is_running(child: &mut Child) -> bool {
 }
 
 fn start(
-    kind: &Kind,
-    log: &PathBuf,
+    launch: &Launch,
     child: &mut Option<Child>,
     pid: &Mutex<Option<u32>>,
     stops: &AtomicUsize,
     until: Until,
 ) -> Result<(), String> {
+    let Launch {
+        kind,
+        log,
+        environment,
+    } = launch;
     let is_wanted = || stops.load(Ordering::Acquire) == 0;
     if !is_wanted() {
         return Err("it was stopped".to_owned());
@@ -268,7 +280,7 @@ fn start(
             port,
             password,
         } => {
-            Postgres::start(directory, *port, password, log)
+            Postgres::start_in(environment, directory, *port, password, log)
                 .map_err(failed)?
                 .child
         }
@@ -277,13 +289,15 @@ fn start(
             port,
             password,
         } => {
-            Redis::start_with(directory, *port, Some(password), log)
+            Redis::start_with(directory, *port, Some(password), environment, log)
                 .map_err(failed)?
                 .child
         }
         Kind::Patroni(member, location) => {
             health_check = Some((local(member.rest), ""));
-            member.start_at(location, log).map_err(failed)?
+            member
+                .start_at(location, environment, log)
+                .map_err(failed)?
         }
         Kind::Etcd(member) => {
             health_check = Some((local(member.client()), "/health"));
@@ -303,7 +317,7 @@ fn start(
                     "/readyz"
                 },
             ));
-            spawn(service, programs, log).map_err(|error| format!("{error:#}"))?
+            spawn(service, programs, environment, log).map_err(|error| format!("{error:#}"))?
         }
     };
     let started = child.insert(started);
@@ -329,7 +343,12 @@ fn start(
     })
 }
 
-fn spawn(service: &Service, programs: &Programs, log: &PathBuf) -> anyhow::Result<Child> {
+fn spawn(
+    service: &Service,
+    programs: &Programs,
+    environment: &Environment,
+    log: &PathBuf,
+) -> anyhow::Result<Child> {
     let output = fs::OpenOptions::new().create(true).append(true).open(log)?;
     let errors = output.try_clone()?;
     let mut command = guarded(&programs.path(service.program), None, "KILL");
@@ -337,12 +356,7 @@ fn spawn(service: &Service, programs: &Programs, log: &PathBuf) -> anyhow::Resul
     for name in &service.ignored {
         command.env_remove(name);
     }
-    command.envs(
-        service
-            .environment
-            .iter()
-            .map(|(name, value)| (name, value)),
-    );
+    command.envs(service.environment.iter().chain(environment).cloned());
     command.stdin(Stdio::null()).stdout(output).stderr(errors);
     let Some(node) = &service.node else {
         return Ok(command.spawn()?);

@@ -383,6 +383,15 @@ impl Supervisor {
     /// Starts stopped processes at the same time, and waits until they are ready. Returns those for
     /// which it does not wait, because processes that they need are down.
     pub fn start_all_of(&self, names: &[String]) -> anyhow::Result<Vec<String>> {
+        self.start_until(names, Until::Ready)
+    }
+
+    /// Like [`Self::start_all_of`], but waits at most for `until`.
+    pub(crate) fn start_until(
+        &self,
+        names: &[String],
+        until: Until,
+    ) -> anyhow::Result<Vec<String>> {
         let _one = self.lock_changes();
         let layout = self.layout();
         let kind = |managed: &ManagedProcess| managed.process.kind;
@@ -398,7 +407,7 @@ impl Supervisor {
             if let Err(error) = self.check_store(&managed.process) {
                 refused = Err(error);
             } else if quorum::can_work(kind(managed), &running, &all) {
-                waiting.push(Starting::begin(managed, Until::Ready));
+                waiting.push(Starting::begin(managed, until));
             } else {
                 waiting.push(Starting::begin(managed, Until::Alive));
                 early.push(managed.process.name.clone());
@@ -516,7 +525,7 @@ impl Supervisor {
         &self.0.dir
     }
 
-    /// True if the inventory nodes support disk and clock faults.
+    /// True if the processes support disk and clock faults.
     pub(crate) fn has_fault_points(&self) -> bool {
         self.layout().spec.fault_points
     }

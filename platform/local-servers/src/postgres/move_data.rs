@@ -60,7 +60,15 @@ pub fn move_old_data(
     let copy = directory.join(format!("data-for-{}", new.version));
     remove(&copy)?;
     create_cluster(new, directory, &copy, password, log)?;
-    let old_server = Postgres::run(super::DURABLE, &old, &data, port(&data)?, password, log)?;
+    let old_server = Postgres::run(
+        super::DURABLE,
+        &[],
+        &old,
+        &data,
+        port(&data)?,
+        password,
+        log,
+    )?;
     let copied = copy_into(new, &copy, &old_server, password, log);
     old_server.stop(log)?;
     copied?;
@@ -114,7 +122,7 @@ fn copy_into(
     reset.args(["--epoch", &(epoch + 1).to_string()]);
     reset.arg(through_parent(data)?);
     run(reset, "pg_resetwal", log)?;
-    let server = Postgres::run(super::DURABLE, new, data, port(data)?, password, log)?;
+    let server = Postgres::run(super::DURABLE, &[], new, data, port(data)?, password, log)?;
     let copied = dump(new, old.port, server.port, password, log);
     server.stop(log)?;
     copied

@@ -9,11 +9,9 @@ use rustix::process::{Pid, Signal, kill_process};
 /// Limit for the depth of the process tree.
 const MAX_DEPTH: usize = 4;
 
-/// Fails if the process does not run. Only SIGCONT succeeds then, because nothing is suspended.
-/// Ignores descendants that have ended.
+/// Ignores a process that does not run, and descendants that have ended.
 pub(crate) fn signal_tree(process: &Process, signal: Signal) -> anyhow::Result<()> {
     let Some(pid) = process.pid else {
-        anyhow::ensure!(signal == Signal::CONT, "{} does not run", process.name);
         return Ok(());
     };
     let mut tree = vec![pid];

@@ -3,7 +3,7 @@
 
 use std::{collections::BTreeMap, time::Duration};
 
-use deploy_api::{LeasedFault, Leases, TooManyFaults};
+use deploy_api::{LeasedFault, Leases, ProcessFault, TooManyFaults};
 
 /// Pause before a retry. It doubles each time, up to 30 s.
 const FIRST_PAUSE: Duration = Duration::from_secs(1);
@@ -23,6 +23,15 @@ impl RetriedLeases {
 
     pub(super) fn iter(&self) -> impl Iterator<Item = (&str, &LeasedFault, Duration)> {
         self.leases.iter()
+    }
+
+    /// The faults of a process, without those that are being healed.
+    pub(super) fn of(&self, process: &str) -> Vec<ProcessFault> {
+        let held = self
+            .iter()
+            .filter(|(id, ..)| !self.failed.contains_key(*id));
+        let own = held.filter(|(_, leased, _)| leased.processes.iter().any(|of| of == process));
+        own.map(|(_, leased, _)| leased.fault).collect()
     }
 
     pub(super) fn set(
@@ -78,8 +87,6 @@ impl RetriedLeases {
 
 #[cfg(test)]
 mod tests {
-    use deploy_api::ProcessFault;
-
     use super::*;
 
     fn seconds(of: u64) -> Duration {

@@ -21,16 +21,19 @@ pub(crate) struct Throttle {
 }
 
 impl Throttle {
+    /// Leaves a process alone while it `is_paused`.
     pub(crate) fn start(
         supervisor: Supervisor,
         names: Vec<String>,
         stopped_percent: u8,
+        is_paused: impl Fn(&str) -> bool + Send + 'static,
     ) -> std::io::Result<Self> {
         let (end, ended) = mpsc::channel::<()>();
         let stopped = PERIOD * u32::from(stopped_percent) / 100;
         let signal = move |signal: Signal| {
             let topology = supervisor.topology();
-            for process in names.iter().filter_map(|name| topology.process(name)) {
+            let names = names.iter().filter(|name| !is_paused(name));
+            for process in names.filter_map(|name| topology.process(name)) {
                 // Ignore errors: a process that does not run now may run in the next period.
                 let _ = signal_tree(process, signal);
             }

@@ -232,6 +232,7 @@ impl Voters {
             fault: ProcessFault::Demoted,
             left_ms: 0,
             reason: role.error.clone(),
+            effects: BTreeMap::new(),
         };
         self.lock()
             .iter()

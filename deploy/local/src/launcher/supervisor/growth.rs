@@ -13,7 +13,7 @@ use crate::{
     config::{new_region, topology::Spec, topology_dir::Ports},
     launcher::{
         commands, links,
-        process_runner::{Kind, ProcessRunner, Service, Until},
+        process_runner::{Kind, Launch, ProcessRunner, Service, Until},
     },
 };
 
@@ -69,7 +69,14 @@ impl Supervisor {
         }
         let log = self.dir().log_of(&edge.name);
         let kind = Kind::Service(Box::new(Service { admin, ..edge }), self.programs().clone());
-        let runner = ProcessRunner::new(&name, kind, log)?;
+        let runner = ProcessRunner::new(
+            &name,
+            Launch {
+                kind,
+                log,
+                environment: Vec::new(),
+            },
+        )?;
         let started = runner.start(Until::Ready);
         let done = Starting { name, started }.wait().and_then(|()| work());
         let _ = runner.stop().recv();

@@ -11,7 +11,8 @@ use crate::{
     launcher::{
         build::Programs,
         commands::Plan,
-        process_runner::{Kind, ProcessRunner, Service},
+        fault_points::FaultPoints,
+        process_runner::{Kind, Launch, ProcessRunner, Service},
     },
 };
 
@@ -108,11 +109,20 @@ impl Layout {
                 known.service = service;
                 known.runner.reconfigure(kind);
             }
-            None => self.processes.push(ManagedProcess {
-                runner: ProcessRunner::new(&process.name, kind, dir.log_of(&process.name))?,
-                process,
-                service,
-            }),
+            None => {
+                let points = FaultPoints::of(dir, &process).filter(|_| self.spec.fault_points);
+                let environment = points.map(|points| points.environment()).transpose()?;
+                let launch = Launch {
+                    kind,
+                    log: dir.log_of(&process.name),
+                    environment: environment.unwrap_or_default(),
+                };
+                self.processes.push(ManagedProcess {
+                    runner: ProcessRunner::new(&process.name, launch)?,
+                    process,
+                    service,
+                });
+            }
         }
         Ok(())
     }
