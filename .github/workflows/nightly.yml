@@ -40,7 +40,7 @@ jobs:
               drills]
         debian: [bookworm]
         # This one also shows that Debian 13 can build and run the shop.
-        include: [{job: everything, debian: trixie}]
+        include: [{job: search, debian: trixie}]
     container:
       image: rust:1.100-${{ matrix.debian }}
       # Tests mount folders for empty installations of Debian. The cluster's nodes need control groups, a module of the kernel, and a disk that

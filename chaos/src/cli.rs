@@ -9,6 +9,8 @@ mod journeys;
 mod live;
 mod report;
 mod run;
+mod search;
+mod shop;
 mod status;
 mod watch;
 
@@ -43,6 +45,12 @@ enum Command {
     /// junit.xml) and everything that the clients recorded. A run buys only its own test products.
     /// Its orders are test orders, without invoices, messages or revenue.
     Run(run::RunArgs),
+    /// Draw faults from the whole catalog until a check fails, and shrink the failing schedule
+    ///
+    /// Its rounds have single or overlapping faults. They may stop a majority, and damage the log of
+    /// one inventory node at a time. After a failure, its folder has the smallest experiment that
+    /// still fails, with the logs and metrics of the servers.
+    Search(search::SearchArgs),
     /// Run load and checks without injecting a fault, until a time or a signal
     ///
     /// It gives a verdict on an upgrade, an evacuation, or the faults of another tool. Like a drill,
@@ -71,7 +79,7 @@ enum Command {
     /// It skips regions that are drained or stopped. Like a drill, it buys only a test product, and
     /// its orders stay in the shop.
     Journeys(journeys::JourneysArgs),
-    /// Show the result of an earlier run, or compare two runs
+    /// Show the result of an earlier run, compare two runs, or make one page of several
     Report(report::ReportArgs),
 }
 
@@ -148,6 +156,7 @@ impl Cli {
     pub(crate) async fn run(self) -> anyhow::Result<ExitCode> {
         match self.command {
             Command::Run(args) => run::run(args).await,
+            Command::Search(args) => search::run(&args).await,
             Command::Watch(args) => watch::run(&args).await,
             Command::Live(args) => live::run(&args).await,
             Command::Status(args) => status::run(&args).await,

@@ -3,7 +3,10 @@
 
 mod abort;
 mod builtin;
+mod diagnosis;
 mod judge;
+mod keys;
+mod observer;
 mod orchestrator;
 mod probes;
 mod record;

@@ -11,8 +11,8 @@ pub use bound::BoundError;
 pub use error::ExperimentError;
 pub use file::{parse, read};
 pub use model::{
-    Abort, AbortWhen, Expect, Experiment, Invariant, LONGEST_RUN, Load, Pick, Probe, ProbeKind,
-    Random, Sale, Steady, Step,
+    Abort, AbortWhen, Condition, DEFAULT_STALENESS, Expect, Experiment, Invariant, LONGEST_RUN,
+    Load, Probe, ProbeKind, Random, Sale, Steady, Step,
 };
 pub use time::{TimeError, length, show, time};
 pub use write::MAX_SEED;

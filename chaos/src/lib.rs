@@ -16,6 +16,7 @@ pub mod program;
 pub mod prove;
 pub mod report;
 pub mod run;
+mod search;
 mod shell;
 pub mod site;
 mod usage;

@@ -8,7 +8,7 @@ use crate::{
         exactly_once, linearizable, no_lost_ack, no_oversell, one_order, recovered, shelf,
         with_later_leaders,
     },
-    experiment::{Experiment, Invariant},
+    experiment::{DEFAULT_STALENESS, Experiment, Invariant},
     history::{Operation, ShopLine},
     run::{Recovery, Run},
 };
@@ -57,7 +57,7 @@ impl Default for Expected {
     fn default() -> Self {
         Self {
             in_time: RecoveryLimits::default(),
-            stale_ms: 2_000,
+            stale_ms: u64::try_from(DEFAULT_STALENESS.as_millis()).unwrap_or(u64::MAX),
         }
     }
 }

@@ -9,6 +9,7 @@ mod html;
 mod junit;
 mod regions;
 mod story;
+mod summary;
 
 pub use diff::{Change, diff, incomparable};
 pub use html::html;
@@ -16,3 +17,4 @@ pub(crate) use html::html_with;
 pub use junit::junit;
 pub(crate) use regions::Regions;
 pub use story::{sentences, verdict, word};
+pub(crate) use summary::Summary;

@@ -19,8 +19,11 @@ pub struct Run {
     pub hypothesis: String,
     pub seed: u64,
     pub topology: String,
-    /// The versions of the program and of the machine.
+    /// The versions of this program, of the services and of the machine.
     pub versions: BTreeMap<String, String>,
+    /// The user who started the run.
+    #[serde(default)]
+    pub operator: Option<String>,
     /// The command that repeats the run.
     pub command: String,
     /// RFC 3339.
@@ -33,7 +36,14 @@ pub struct Run {
     pub samples: Vec<Sample>,
     pub faults: Vec<Fault>,
     pub leader_terms: Vec<LeaderTerm>,
-    /// Empty if the run did not measure it.
+    /// Empty if the run did not measure it. The same holds for the next one.
+    #[serde(default)]
+    pub primaries: Vec<Primary>,
+    #[serde(default)]
+    pub trials: Vec<Trial>,
+    /// `None` if the shop did not report its problems.
+    #[serde(default)]
+    pub alarms: Option<Vec<Alarm>>,
     #[serde(default)]
     pub replicas: Vec<Replicas>,
     pub load: Load,
@@ -109,6 +119,12 @@ impl Sample {
 pub struct Fault {
     pub name: String,
     pub target: String,
+    /// It hit only the links between its target and this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub peer: Option<String>,
+    /// Somebody else has caused it, not the run.
+    #[serde(default)]
+    pub is_outside: bool,
     pub from_ms: u64,
     /// `None`: until the end of the run.
     pub to_ms: Option<u64>,
@@ -126,9 +142,15 @@ pub struct Fault {
 impl Fault {
     /// Its name and its target, for people.
     pub(crate) fn label(&self) -> String {
-        format!("{} {}", self.name, self.short_target())
-            .trim()
-            .to_owned()
+        let peer = self.peer.as_ref().map(|peer| format!(" with {peer}"));
+        format!(
+            "{} {}{}",
+            self.name,
+            self.short_target(),
+            peer.unwrap_or_default()
+        )
+        .trim()
+        .to_owned()
     }
 
     /// The names of its processes.
@@ -163,6 +185,46 @@ pub struct LeaderTerm {
     pub term: u64,
     /// Name of the process. `None`: there is no leader.
     pub leader: Option<String>,
+}
+
+/// PostgreSQL's primary from this time on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Primary {
+    pub at_ms: u64,
+    /// Name of the process, or on a site of its region. `None`: there is no primary.
+    pub primary: Option<String>,
+}
+
+/// A problem that the shop has listed.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Alarm {
+    pub code: String,
+    /// With its runbook.
+    pub text: String,
+    pub from_ms: u64,
+    /// `None`: until the end of the run.
+    pub to_ms: Option<u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub enum Task {
+    SignIn,
+    Ship,
+}
+
+/// Attempts at a task, from a disturbance until one succeeded.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Trial {
+    pub task: Task,
+    pub from_ms: u64,
+    /// `None`: none succeeded before the run ended.
+    pub to_ms: Option<u64>,
+    /// 1 if the first one succeeded before a second was due.
+    pub attempts: u32,
 }
 
 /// True from this time on if every inventory node has applied what the newest log had a second

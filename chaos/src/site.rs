@@ -9,6 +9,7 @@ use std::{
     collections::BTreeMap,
     fs,
     path::{Path, PathBuf},
+    sync::Arc,
 };
 
 use anyhow::Context;
@@ -17,8 +18,8 @@ use reqwest::Url;
 use storefront_tls::{Connector, InventoryTlsArgs, Tls, TlsPaths};
 
 use crate::gateway::{self, Paths};
-pub(crate) use driver::Commands;
-pub use driver::SiteFault;
+pub use driver::Script;
+pub(crate) use driver::{Commands, ISOLATE, SILENCING};
 pub(crate) use faults::Faults;
 use file::{Database, File, ProcessPart};
 
@@ -30,7 +31,7 @@ pub struct Site {
     pub(crate) file: PathBuf,
     /// The regions are far from each other.
     pub(crate) is_wan: bool,
-    pub(crate) faults: Faults,
+    pub(crate) faults: Arc<Faults>,
     /// A process that is only a target of faults has an empty address.
     all: Topology,
 }
@@ -86,7 +87,11 @@ impl Site {
         Ok(Self {
             file: path.to_owned(),
             is_wan: file.wan,
-            faults: Faults::new(file.driver()?, file.targets(), state.join("faults")),
+            faults: Arc::new(Faults::new(
+                file.driver()?,
+                file.targets(),
+                state.join("faults"),
+            )),
             all: Topology {
                 name: file.name.clone(),
                 supervisor_pid: REMOTE_PID,

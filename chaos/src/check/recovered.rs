@@ -81,7 +81,9 @@ pub fn recovered(seen: &Observed<'_>, expected: RecoveryLimits) -> (Verdict, Rec
             elected_ms: election.elected_ms,
             rto_ms,
             normal_latency_ms: normal_latency(fault, seen)
-                .map(|second| (second * 1_000).saturating_sub(fault.from_ms)),
+                .map(|second| (second * 1_000).saturating_sub(fault.from_ms))
+                // It is that of successful checkouts, so it can look normal during an outage.
+                .map(|ms| ms.max(rto_ms.unwrap_or_default())),
             backlog_ms: recovery_phases::backlog(fault, &waits),
             in_sync_ms: recovery_phases::in_sync(fault, seen.replicas),
         }

@@ -1,7 +1,5 @@
 //! What the faults of an experiment would do now.
 
-use std::collections::BTreeMap;
-
 use anyhow::Context;
 use comfy_table::{ContentArrangement, Table};
 use serde::Serialize;
@@ -10,8 +8,8 @@ use serde_json::json;
 use super::Output;
 use crate::{
     deployment::Deployment,
-    experiment::{Experiment, Pick, show},
-    fault::{Action, Injector, Snapshot},
+    experiment::{Experiment, show},
+    fault::{Action, Injector, Pick, Snapshot},
     site::Commands,
 };
 
@@ -19,6 +17,8 @@ use crate::{
 #[derive(Serialize)]
 struct Row {
     at: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    when: Option<String>,
     fault: &'static str,
     #[serde(rename = "for")]
     time: String,
@@ -45,22 +45,27 @@ async fn effect(
     seed: u64,
     (injector, snapshot): (&Injector, &Snapshot),
 ) -> anyhow::Result<Effect> {
-    let now = pick.target.resolve(snapshot, seed)?;
-    let mut effect = Effect::default();
-    if let Action::Commands { fault, .. } = injector.plan(pick.fault, &now, snapshot)? {
-        let faults = &injector.site()?.faults;
-        let instances = faults.instances(&now).await?.into_iter();
-        effect.instances = instances.map(|(_, instance)| instance).collect();
-        effect.commands = Some(faults.find(Some(fault))?.1.clone());
+    let planned = injector.plan(pick, snapshot, seed)?;
+    let mut effect = Effect {
+        now: planned.targets,
+        ..Effect::default()
+    };
+    if let Action::Commands(script) = planned.action {
+        if pick.commands.is_none() {
+            let instances = injector.scripts().instances(&effect.now).await?.into_iter();
+            effect.instances = instances.map(|(_, instance)| instance).collect();
+        }
+        effect.commands = Some(script.commands);
     }
-    Ok(Effect { now, ..effect })
+    Ok(effect)
 }
 
 /// Fails if a step, or a fault that any seed could draw, is not possible now.
 pub(super) async fn check(experiment: &Experiment, injector: &Injector) -> anyhow::Result<()> {
     let snapshot = injector.snapshot().await?;
     let random = experiment.random.iter().flat_map(|random| &random.picks);
-    for pick in experiment.steps.iter().map(|step| &step.pick).chain(random) {
+    let needed = experiment.steps.iter().filter(|step| !step.is_optional);
+    for pick in needed.map(|step| &step.pick).chain(random) {
         let found = effect(pick, experiment.seed, (injector, &snapshot)).await;
         found.with_context(|| {
             let Pick { entry, target, .. } = pick;
@@ -86,6 +91,7 @@ pub(super) async fn print(
         let found = effect(pick, experiment.seed_of_step(nth), (&injector, &snapshot)).await;
         rows.push(Row {
             at: show(step.at),
+            when: step.when.as_ref().map(|when| when.command.clone()),
             fault: pick.entry.name,
             time: show(pick.time),
             target: pick.target.to_string(),
@@ -116,11 +122,19 @@ pub(super) async fn print(
     let commands = rows
         .iter()
         .filter_map(|row| Some((row.fault, row.effect.commands.as_ref()?)));
-    for (fault, commands) in BTreeMap::from_iter(commands) {
+    let mut shown = Vec::new();
+    for (fault, commands) in commands {
+        if shown.contains(&commands) {
+            continue;
+        }
+        shown.push(commands);
         println!(
             "{fault} runs for each of them:\n{}",
             toml::to_string(commands)?
         );
+    }
+    for condition in rows.iter().filter_map(|row| row.when.as_ref()) {
+        println!("A step waits for {condition:?}");
     }
     for probe in &experiment.probes {
         println!("The probe {} is {:?}", probe.name, probe.kind);

@@ -7,12 +7,13 @@ use clap::Args;
 use comfy_table::{ContentArrangement, Table};
 use serde_json::json;
 use storefront_service::shutdown_on_signal;
+use tokio::time::{Instant, sleep_until};
 use uuid::Uuid;
 
-use super::{Anywhere, INCONCLUSIVE, Output};
+use super::{Anywhere, INCONCLUSIVE, Output, VIOLATION};
 use crate::{
     experiment::length,
-    fault::{CATALOG, Fault, Injector, Parameter, Proof, Target},
+    fault::{CATALOG, Entry, Injector, Parameter, Pick, Proof, Target},
     run::short_target,
 };
 
@@ -25,6 +26,9 @@ pub(crate) struct InjectArgs {
     /// random(follower), or the name of a process
     #[arg(long)]
     target: Option<Target>,
+    /// Break only the links between the target and these processes
+    #[arg(long)]
+    peer: Option<Target>,
     /// Duration, such as 500ms, 10s or 5m
     #[arg(long = "for", default_value = "10s", value_parser = length)]
     time: Duration,
@@ -60,7 +64,7 @@ fn list(output: Output) {
         .set_header(["fault", "what it does", "parameters"]);
     for entry in &CATALOG {
         let parameter =
-            |one: &Parameter| format!("{}={}{} ({})", one.name, one.default, one.unit, one.range());
+            |one: &Parameter| format!("{}={} ({})", one.name, one.example(), one.range());
         let parameters: Vec<String> = entry.parameters.iter().map(parameter).collect();
         table.add_row([entry.name, entry.about, &parameters.join(", ")]);
     }
@@ -75,28 +79,33 @@ pub(crate) async fn run(args: InjectArgs) -> anyhow::Result<ExitCode> {
         list(args.output);
         return Ok(ExitCode::SUCCESS);
     };
-    let fault = match Fault::parse(name, &args.parameters.iter().cloned().collect()) {
-        Ok(fault) => fault,
+    let parameters = args.parameters.iter().cloned().collect();
+    let pick = Entry::named(name)
+        .and_then(|entry| Pick::new(entry, &parameters, target.clone(), args.peer.clone()));
+    let mut pick = match pick {
+        Ok(pick) => pick,
         Err(error) => {
             eprintln!("error: {error}");
             return Ok(ExitCode::from(2));
         }
     };
+    pick.time = args.time;
     let id = format!("{name}-{}", &Uuid::new_v4().simple().to_string()[..8]);
     let injector = Injector::of(&args.at.open()?).await?;
     let snapshot = injector.snapshot().await?;
-    let targets = target.resolve(&snapshot, args.seed)?;
-    let action = injector.plan(fault, &targets, &snapshot)?;
+    let planned = injector.plan(&pick, &snapshot, args.seed)?;
+    let targets = planned.targets.clone();
     // Install the signal handlers before injecting the fault, because a signal must heal it.
     let stop = shutdown_on_signal();
-    let injected = tokio::select! {
-        injected = injector.inject(&id, action, args.lease) => injected?,
+    let mut injected = tokio::select! {
+        injected = injector.inject(&id, planned, args.lease) => injected?,
         () = stop.cancelled() => anyhow::bail!("interrupted while injecting the fault; it heals within {:?}", args.lease),
     };
     let held = async {
+        let heal_at = Instant::now() + args.time;
         let proof = injected.proof().await;
         print(&args, name, &id, &targets, proof.as_ref().ok());
-        tokio::time::sleep(args.time).await;
+        sleep_until(heal_at).await;
         proof
     };
     let proof = tokio::select! {
@@ -110,13 +119,10 @@ pub(crate) async fn run(args: InjectArgs) -> anyhow::Result<ExitCode> {
     if args.output == Output::Table {
         println!("Healed");
     }
-    let is_missed = proof
-        .transpose()?
-        .is_some_and(|proof| !proof.is_verified() || !was_there);
-    Ok(if is_missed {
-        ExitCode::from(INCONCLUSIVE)
-    } else {
-        ExitCode::SUCCESS
+    Ok(match proof.transpose()? {
+        Some(Proof::Mishandled(_)) => ExitCode::from(VIOLATION),
+        Some(proof) if proof.effect().is_none() || !was_there => ExitCode::from(INCONCLUSIVE),
+        _ => ExitCode::SUCCESS,
     })
 }
 
@@ -130,6 +136,7 @@ fn print(args: &InjectArgs, name: &str, id: &str, targets: &[String], proof: Opt
     let verdict = match proof {
         Some(Proof::Verified(what)) => format!("verified: {what}"),
         Some(Proof::NotObserved(why)) => format!("NO EFFECT: {why}"),
+        Some(Proof::Mishandled(what)) => format!("FAILED: {what}"),
         None => "cannot be verified".to_owned(),
     };
     println!("{name} at {}: {verdict}", short_target(&targets.join(", ")));

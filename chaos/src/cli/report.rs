@@ -1,10 +1,13 @@
 //! `chaos report`
 
 use std::{
+    fs,
     path::{Path, PathBuf},
     process::ExitCode,
 };
 
+use anyhow::{Context, ensure};
+use askama::Template;
 use clap::Args;
 use comfy_table::{
     ContentArrangement, Table,
@@ -19,7 +22,7 @@ use crate::{
     history::{read_operations, read_shop},
     legacy,
     prove::{Evidence, Expected, prove},
-    report::{diff, downtime, incomparable, sentences, verdict, word},
+    report::{Summary, diff, downtime, incomparable, sentences, verdict, word},
     run::{Grade, Run},
 };
 
@@ -28,7 +31,7 @@ const COLUMNS: u16 = 100;
 
 #[derive(Args)]
 pub(crate) struct ReportArgs {
-    /// Folder of a run, or its run.json
+    /// Folder of a run, or its run.json. For a folder of several runs, this writes summary.html
     run: PathBuf,
     /// Compare the run with an earlier one
     #[arg(long)]
@@ -50,6 +53,9 @@ fn file(path: &Path) -> PathBuf {
 
 pub(crate) fn run(args: &ReportArgs) -> anyhow::Result<ExitCode> {
     let path = file(&args.run);
+    if args.run.is_dir() && !path.exists() && args.against.is_none() && !args.recheck {
+        return summarize(&args.run, args.output);
+    }
     let mut run = Run::read(&path)?;
     if let Some(before) = &args.against {
         return compare(&Run::read(&file(before))?, &run, args.output);
@@ -76,6 +82,57 @@ pub(crate) fn run(args: &ReportArgs) -> anyhow::Result<ExitCode> {
         }
     }
     Ok(exit_code(run.grade()))
+}
+
+/// Fails like the worst of the latest runs, or if one is worse than the run before.
+fn summarize(folder: &Path, output: Output) -> anyhow::Result<ExitCode> {
+    let mut runs = Vec::new();
+    for entry in fs::read_dir(folder)?.flatten() {
+        let path = entry.path().join("run.json");
+        if path.exists() {
+            runs.push((
+                entry.file_name().to_string_lossy().into_owned(),
+                Run::read(&path)?,
+            ));
+        }
+    }
+    ensure!(
+        !runs.is_empty(),
+        "neither {} nor a folder in it has a run.json",
+        folder.display()
+    );
+    let summary = Summary::of(runs);
+    let page = folder.join("summary.html");
+    fs::write(&page, summary.render()?)
+        .with_context(|| format!("cannot write {}", page.display()))?;
+    let mut table = table();
+    table.load_style(ASCII_FULL_CONDENSED).set_header([
+        "drill",
+        "latest run",
+        "worse than the run before",
+    ]);
+    let mut worst = Grade::Pass;
+    for drill in &summary.drills {
+        let worse = Vec::from_iter(
+            drill
+                .rows
+                .iter()
+                .filter(|row| row.is_worse)
+                .map(|row| row.what),
+        );
+        table.add_row([drill.name.as_str(), drill.verdict, &worse.join(", ")]);
+        let grade = if worse.is_empty() {
+            drill.grade
+        } else {
+            Grade::Fail
+        };
+        worst = std::cmp::max_by_key(worst, grade, |grade| severity(*grade));
+    }
+    match output {
+        Output::Json => println!("{}", json!({"page": page, "drills": summary.drills})),
+        Output::Table => println!("{table}\nThe page is {}", page.display()),
+    }
+    Ok(exit_code(worst))
 }
 
 /// Judges the recorded histories again. Both stores have changed since the run, so this does not

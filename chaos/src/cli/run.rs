@@ -3,40 +3,32 @@
 use std::{
     collections::BTreeMap,
     path::{Path, PathBuf},
-    process::{ExitCode, Stdio},
-    sync::Arc,
+    process::ExitCode,
     time::Instant,
 };
 
-use anyhow::{Context, bail, ensure};
+use anyhow::Context;
 use clap::Args;
 use comfy_table::{ContentArrangement, Table};
-use deploy_api::{ProcessKind, installation};
+use deploy_api::{ControlError, installation};
 use serde_json::json;
-use tokio::process::Command;
 use tokio_util::sync::CancellationToken;
 
 use super::{
-    Output, dry_run,
+    Output, UNHEALTHY, dry_run,
     interrupts::Interrupts,
     report::{exit_code, result, severity},
+    shop::{Shop, ShopArgs},
 };
 use crate::{
-    deployment::{Deployment, topology_file},
     drill::{Drill, Event, Folder, Pace, Setting, run as run_experiment, summary},
     experiment::{Experiment, ExperimentError, MAX_SEED, parse, read},
-    fault::Injector,
     report::figure::Figure,
     run::Run,
-    site::Site,
 };
 
 /// Default name of a topology that this command starts. The next run uses its data again.
 const OWN_TOPOLOGY: &str = "drill";
-
-/// Shoppers a second whom three regions of a debug build serve on each processor, with room for a
-/// failover. At the drills' own rate, two processors never reach the steady state.
-const UNOPTIMIZED_RATE_PER_PROCESSOR: f64 = 1.0;
 
 pub(super) const SIDE_EFFECTS: &str = "A run buys only its own unlisted test products. \
     Its orders are test orders, without invoices, messages or revenue.";
@@ -48,16 +40,8 @@ const SELLER_STAYS: &str =
 pub(crate) struct RunArgs {
     /// A drill, an experiment file (TOML), or the run.json of an earlier run to repeat it
     experiment: Option<String>,
-    /// Name of the topology
-    #[arg(long)]
-    name: Option<String>,
-    /// The topology.json of a running topology. Or a topology to start for this run: three-regions,
-    /// one-region, ha, global, or a topology file
-    #[arg(long)]
-    topology: Option<PathBuf>,
-    /// The site file of a shop that the launcher does not run
-    #[arg(long, conflicts_with_all = ["name", "topology"])]
-    site: Option<PathBuf>,
+    #[command(flatten)]
+    shop: ShopArgs,
     /// Region that the drill breaks
     #[arg(long)]
     region: Option<String>,
@@ -85,29 +69,6 @@ pub(crate) struct RunArgs {
     out: Option<PathBuf>,
     #[arg(long, value_enum, default_value_t = Output::Table)]
     output: Output,
-}
-
-impl RunArgs {
-    /// The flags that select the same topology again.
-    fn topology_flags(&self) -> String {
-        let [topology, site] = [&self.topology, &self.site]
-            .map(|path| path.as_ref().map(|path| path.display().to_string()));
-        [
-            ("name", &self.name),
-            ("topology", &topology),
-            ("site", &site),
-        ]
-        .into_iter()
-        .filter_map(|(flag, value)| Some(format!(" --{flag} {}", value.as_ref()?)))
-        .collect()
-    }
-}
-
-/// A running topology.
-struct RunningTopology {
-    deployment: Deployment,
-    /// The launcher and the topology's name, if this command started it.
-    started: Option<(PathBuf, String)>,
 }
 
 pub(crate) async fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
@@ -141,8 +102,18 @@ pub(crate) async fn run(args: RunArgs) -> anyhow::Result<ExitCode> {
     if experiment.load.seller {
         eprintln!("{SELLER_STAYS}");
     }
-    let running = open(&args, &experiment).await?;
     let below = folder_of_runs(args.out.as_ref());
+    let running = match args.shop.open(&experiment, OWN_TOPOLOGY, false).await {
+        Err(error)
+            if !args.dry_run
+                && matches!(error.downcast_ref(), Some(ControlError::NotRunning { .. })) =>
+        {
+            eprintln!("error: {error}");
+            Folder::make(&below, &experiment)?.write_unstarted(&experiment, error.to_string())?;
+            return Ok(ExitCode::from(UNHEALTHY));
+        }
+        opened => opened?,
+    };
     let has_built_in_rate = args.rate.is_none() && Drill::named(what).is_some();
     let runs = if args.dry_run {
         dry_run::print(&experiment, &running.deployment, args.output)
@@ -218,146 +189,15 @@ fn experiment(
     Ok(read(path, given))
 }
 
-async fn open(args: &RunArgs, experiment: &Experiment) -> anyhow::Result<RunningTopology> {
-    let of_machine =
-        || installation::site_of_machine().filter(|_| args.topology_flags().is_empty());
-    if let Some(file) = args.site.clone().or_else(of_machine) {
-        return Ok(RunningTopology {
-            deployment: Deployment::Site(Arc::new(Site::open(&file)?)),
-            started: None,
-        });
-    }
-    let is_file = |path: &&PathBuf| path.extension().is_some_and(|ending| ending == "json");
-    let Some(topology) = args.topology.as_ref().filter(|path| !is_file(path)) else {
-        let default = || topology_file(args.name.as_deref().unwrap_or("default"));
-        let topology_file = args.topology.clone().unwrap_or_else(default);
-        let running = Injector::open(&topology_file).await?.topology().await?;
-        let regions = running.http_of(ProcessKind::Edge).len();
-        if let Some(wanted) = experiment.orders_instances
-            && running.http_of(ProcessKind::Orders).len() < regions * usize::from(wanted)
-        {
-            eprintln!(
-                "This experiment finds more in a shop of `{} up --orders-instances {wanted}`.",
-                installation::launcher()
-            );
-        }
-        return Ok(RunningTopology {
-            deployment: Deployment::Launcher(topology_file),
-            started: None,
-        });
-    };
-    let name = args.name.clone().unwrap_or_else(|| OWN_TOPOLOGY.to_owned());
-    let mut deploy = std::env::current_exe()?;
-    if installation::installed().is_none() {
-        deploy.set_file_name("deploy");
-    }
-    let launcher = installation::launcher();
-    ensure!(
-        deploy.exists(),
-        "{} is missing; build it with `cargo build --bins`",
-        deploy.display()
-    );
-    let mut up = Command::new(&deploy);
-    up.args(["up", "--detach", "--name", &name, "--topology"])
-        .arg(topology)
-        .stdin(Stdio::null())
-        .stdout(Stdio::null());
-    if let Some(instances) = experiment.orders_instances {
-        up.args(["--orders-instances", &instances.to_string()]);
-    }
-    if experiment.sandbox {
-        up.args(["--payments", "sandbox"]);
-    }
-    eprintln!(
-        "Starting {} as {name:?}. If this command is killed, run `{launcher} down --name {name}`",
-        topology.display()
-    );
-    let status = up
-        .status()
-        .await
-        .with_context(|| format!("cannot run {}", deploy.display()))?;
-    if !status.success() {
-        bail!("the topology did not start: {status}");
-    }
-    Ok(RunningTopology {
-        deployment: Deployment::Launcher(topology_file(&name)),
-        started: Some((deploy, name)),
-    })
-}
-
-impl RunningTopology {
-    /// Selects the load for the build, and the limits for the distance between the regions. Refuses what
-    /// a site cannot do.
-    async fn fit(
-        &self,
-        mut experiment: Experiment,
-        has_built_in_rate: bool,
-    ) -> anyhow::Result<Experiment> {
-        let injector = Injector::of(&self.deployment).await?;
-        if experiment.sandbox && injector.topology().await?.sandbox().is_none() {
-            eprintln!("No shopper pays by card, because this shop has no payment sandbox.");
-        }
-        let is_wan = match &self.deployment {
-            Deployment::Launcher(_) => {
-                let topology = injector.topology().await?;
-                if has_built_in_rate && topology.is_unoptimized {
-                    experiment = for_debug_build(experiment)?;
-                }
-                topology.links.iter().any(|link| link.round_trip_ms > 0)
-            }
-            Deployment::Site(site) => {
-                dry_run::check(&experiment, &injector).await?;
-                site.is_wan
-            }
-        };
-        Ok(match is_wan {
-            true => experiment.over_wan()?,
-            false => experiment,
-        })
-    }
-
-    async fn stop(self) -> anyhow::Result<()> {
-        let Some((deploy, name)) = self.started else {
-            return Ok(());
-        };
-        let status = Command::new(deploy)
-            .args(["down", "--name", &name])
-            .stdout(Stdio::null())
-            .status()
-            .await?;
-        ensure!(
-            status.success(),
-            "{name:?} did not stop; `{} down --name {name}` tries again",
-            installation::launcher()
-        );
-        Ok(())
-    }
-}
-
-/// Lowers the load to what a debug build serves on this machine. All limits stay.
-fn for_debug_build(experiment: Experiment) -> Result<Experiment, ExperimentError> {
-    let processors = std::thread::available_parallelism().map_or(1, usize::from);
-    let processors = u32::try_from(processors).unwrap_or(u32::MAX);
-    let rate = UNOPTIMIZED_RATE_PER_PROCESSOR * f64::from(processors);
-    if experiment.load.rate <= rate {
-        return Ok(experiment);
-    }
-    eprintln!(
-        "The shop is a debug build, so this run has {rate} shoppers a second instead of {}. `--rate` sets another load.",
-        experiment.load.rate
-    );
-    experiment.at_rate(rate)
-}
-
 /// `--out`, or the folder beside the topologies.
-fn folder_of_runs(out: Option<&PathBuf>) -> PathBuf {
+pub(super) fn folder_of_runs(out: Option<&PathBuf>) -> PathBuf {
     out.cloned().unwrap_or_else(installation::folder_of_drills)
 }
 
 async fn all(
     experiment: &Experiment,
     args: &RunArgs,
-    running: &RunningTopology,
+    running: &Shop,
     below: &Path,
 ) -> anyhow::Result<Vec<Run>> {
     let mut runs = Vec::new();
@@ -377,7 +217,7 @@ async fn all(
 async fn one(
     experiment: &Experiment,
     args: &RunArgs,
-    (running, below): (&RunningTopology, &Path),
+    (running, below): (&Shop, &Path),
     stop: &CancellationToken,
 ) -> anyhow::Result<Run> {
     let folder = Folder::make(below, experiment)?;
@@ -385,7 +225,7 @@ async fn one(
         "{} run {}{}",
         crate::command_name(),
         folder.path().join("run.json").display(),
-        args.topology_flags()
+        args.shop.flags()
     );
     let pace = if args.step {
         Pace::Interactive
@@ -469,22 +309,4 @@ fn print_repeats(runs: &[Run], output: Output, below: &Path) -> anyhow::Result<(
     }
     println!("\n{} runs\n{table}\n{}", runs.len(), path.display());
     Ok(())
-}
-
-#[cfg(test)]
-mod tests {
-    use clap::FromArgMatches;
-
-    use super::*;
-
-    #[test]
-    fn the_command_that_repeats_a_run_selects_its_topology() {
-        let command = RunArgs::augment_args(clap::Command::new("run"));
-        let given =
-            command.get_matches_from("run leader-loss --name second --topology ha".split(' '));
-        assert_eq!(
-            RunArgs::from_arg_matches(&given).unwrap().topology_flags(),
-            " --name second --topology ha"
-        );
-    }
 }

@@ -2,7 +2,7 @@
 
 use audit::{SaleReport, StoreTotals};
 
-use super::orchestrator::Orchestrated;
+use super::{observer::DOWN, orchestrator::Orchestrated};
 use crate::{
     check::{
         BOUNDED_STALENESS, CONSERVATION, EVENT_FEED, Outcome, RECOVERED, SOLD_OUT, Verdict,
@@ -16,6 +16,10 @@ use crate::{
 
 /// The name of the check that fails if a fault is still active.
 const HEALED: &str = "healed";
+
+/// These fail if a node runs with a damaged log, or if a process ends that no step has ended.
+const DAMAGE_DETECTED: &str = "damage_detected";
+const NO_CRASH: &str = "no_crash";
 
 /// Data that the run read after the load.
 pub(super) struct FinalReads {
@@ -59,7 +63,7 @@ pub(super) fn judge(
     run.proved(proof);
     run.downtime = downtime(
         &load_result.shop,
-        &run.faults,
+        &orchestrated.faults,
         &experiment.kinds_of_faults(),
     );
     run.checks.extend(audited(reads.sale.as_ref()));
@@ -123,13 +127,23 @@ pub(super) fn judge(
             .unhealed
             .map(|why| violated(HEALED, &active, why)),
     );
+    if let Some(effect) = orchestrated.mishandled.into_iter().next() {
+        let summary = "an inventory node runs although it has lost what it acknowledged";
+        run.checks.push(violated(DAMAGE_DETECTED, summary, effect));
+    }
+    let mut faults = run.faults.iter().filter(|_| !experiment.is_watch());
+    if let Some(crash) = faults.find(|fault| fault.name == DOWN && fault.to_ms.is_none()) {
+        let what = format!("{} ended at {} ms", crash.target, crash.from_ms);
+        let summary = "a process has ended by itself, and still does not run";
+        run.checks.push(violated(NO_CRASH, summary, what));
+    }
     let skipped = run
         .checks
         .iter()
         .find(|verdict| verdict.outcome == Outcome::Skipped);
     let unproved =
         skipped.map(|verdict| format!("{} has no data: {}", verdict.check, verdict.summary));
-    let unbroken = (run.faults.is_empty() && !experiment.is_watch())
+    let unbroken = (orchestrated.faults.is_empty() && !experiment.is_watch())
         .then(|| "no fault was injected".to_owned());
     run.invalid = orchestrated
         .invalid

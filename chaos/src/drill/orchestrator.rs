@@ -10,7 +10,7 @@ use super::{
     abort::{EarlyEnd, RunningData, abort},
     probes, resources,
     steady::{summary, window, wrong},
-    step::{Event, Pace, StepRunner},
+    step::{Event, StepRunner},
 };
 use crate::{
     check::{Outcome, Verdict, Violation},
@@ -30,6 +30,8 @@ pub(super) struct Orchestrated {
     pub(super) steady_ms: Option<u64>,
     pub(super) steady_again: Option<Verdict>,
     pub(super) probes: Vec<Verdict>,
+    /// The effects to which the shop did not react as it must.
+    pub(super) mishandled: Vec<String>,
     pub(super) invalid: Option<String>,
     /// Why some faults are still active.
     pub(super) unhealed: Option<String>,
@@ -97,6 +99,7 @@ pub(super) async fn orchestrate(
         steady_ms: runner.steady_ms(),
         steady_again,
         probes,
+        mishandled: runner.mishandled(),
         invalid,
         unhealed,
         aborted,
@@ -199,20 +202,8 @@ async fn follow_schedule(
     stop: &CancellationToken,
 ) -> Result<(), String> {
     let schedule = runner.experiment.schedule();
-    match runner.pace {
-        Pace::Interactive => {
-            for (nth, step) in schedule.iter().enumerate() {
-                runner.step(nth, step, began).await?;
-            }
-        }
-        Pace::Schedule => {
-            let steps = schedule
-                .iter()
-                .enumerate()
-                .map(|(nth, step)| runner.step(nth, step, began));
-            try_join_all(steps).await?;
-        }
-    }
+    let steps = schedule.iter().enumerate();
+    try_join_all(steps.map(|(nth, step)| runner.step(nth, step, began))).await?;
     stop.run_until_cancelled(tokio::time::sleep_until(
         began + runner.experiment.load.time,
     ))

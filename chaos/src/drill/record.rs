@@ -6,7 +6,7 @@ use std::{
 };
 
 use anyhow::Context;
-use time::{OffsetDateTime, macros::format_description};
+use time::{OffsetDateTime, format_description::well_known::Rfc3339, macros::format_description};
 
 use crate::{
     experiment::Experiment,
@@ -53,6 +53,17 @@ impl Folder {
     /// Writes `run.json` and the reports.
     pub fn write(&self, run: &Run) -> anyhow::Result<()> {
         self.write_with(run, &Regions::default())
+    }
+
+    /// A CI server needs `junit.xml` even if the shop is down. Nothing ran, so there is no report.
+    pub fn write_unstarted(&self, experiment: &Experiment, why: String) -> anyhow::Result<()> {
+        let run = Run {
+            name: experiment.name.clone(),
+            began_at: OffsetDateTime::now_utc().format(&Rfc3339)?,
+            invalid: Some(why),
+            ..Run::default()
+        };
+        Ok(fs::write(self.0.join("junit.xml"), junit(&run))?)
     }
 
     pub(super) fn write_with(&self, run: &Run, regions: &Regions) -> anyhow::Result<()> {

@@ -96,7 +96,7 @@ async fn queues(topology: &Topology) -> anyhow::Result<Vec<(String, i64)>> {
 
 /// `None` if the site's driver cannot measure it.
 async fn usage(injector: &Injector, process: &Process) -> anyhow::Result<Option<Usage>> {
-    if let Ok(site) = injector.site() {
+    if let Some(site) = injector.site() {
         return site.faults.usage(&process.name).await;
     }
     let pids = Vec::from_iter(pids(process).iter().map(u32::to_string));

@@ -1,16 +1,18 @@
 //! Runs an experiment: load and faults at the same time, then the lookup of all results, the
 //! checks, and the report.
 
-use std::{convert::Infallible, future::pending, sync::Arc, time::Duration};
+use std::{convert::Infallible, env, future::pending, sync::Arc};
 
 use deploy_api::Topology;
 use indicatif::ProgressBar;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
-use tokio::time::Instant;
+use tokio::{sync::watch, time::Instant};
 use tokio_util::sync::CancellationToken;
 
 use super::{
+    diagnosis::{self, Logs, save_metrics},
     judge::{FinalReads, Unsold, judge},
+    observer::Observed,
     orchestrator::orchestrate,
     record::Folder,
     resources::{RESOURCES, settle},
@@ -23,12 +25,9 @@ use crate::{
     experiment::{Experiment, Invariant, LONGEST_RUN},
     fault::{Injector, primary},
     report::Regions,
-    run::{Run, describe, versions},
+    run::{Grade, Run, describe, versions},
     workload::{ExtraLoad, FeedPoller, Journeys, Meter, Plan, Sale, drive_with, test_products},
 };
-
-/// A failover of PostgreSQL takes several seconds.
-const PRIMARY_POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 /// How to run an experiment.
 #[derive(Clone, Copy, Debug)]
@@ -67,6 +66,10 @@ async fn run_locked(
     topology: &Topology,
     tell: &(dyn Fn(&Event) + Sync),
 ) -> anyhow::Result<Run> {
+    let state_file = setting.deployment.state_file();
+    let logs = Logs::beside(&state_file);
+    let mut all_versions = versions();
+    all_versions.extend(diagnosis::versions(topology).await);
     // Before the clock starts, so that indexing does not shorten the wait for the steady state.
     let offers = test_products::assortment(topology, experiment.load.seller).await?;
     let sale = match &experiment.load.sale {
@@ -93,11 +96,14 @@ async fn run_locked(
     };
     let (stop, extra) = ExtraLoad::new(load.node_reads, sale.clone());
     let runner = StepRunner::new((experiment, injector, &meter), setting.pace, tell);
-    let mut primaries = Vec::new();
+    let mut observed = Observed::default();
+    let mut trials = Default::default();
+    let (disturbed, disturbances) = watch::channel(Vec::new());
     let orchestrated = async {
         let orchestrated = tokio::select! {
             done = orchestrate(&runner, sale.as_deref(), &journeys, history, setting.stop) => done,
-            never = follow_primary(&runner, &mut primaries) => match never {},
+            never = observed.follow(&runner, &state_file, &disturbed) => match never {},
+            never = journeys.trials(topology, &meter, &disturbances, &mut trials), if load.trials => match never {},
             never = follow_feed(poller.as_mut()) => match never {},
         };
         let _ = stop.send(true);
@@ -137,18 +143,27 @@ async fn run_locked(
         // The run has ended early.
         None => None,
     };
+    let mut faults = orchestrated.faults.clone();
+    faults.extend(observed.faults());
+    faults.sort_by_key(|fault| fault.from_ms);
     let mut run = Run {
         name: experiment.name.clone(),
         hypothesis: experiment.hypothesis.clone(),
         seed: experiment.seed,
         topology: describe(topology),
-        versions: versions(),
+        versions: all_versions,
+        operator: ["SUDO_USER", "USER"]
+            .into_iter()
+            .find_map(|name| env::var(name).ok()),
         command: setting.command.to_owned(),
         began_at,
         length_ms: load_result.length_ms,
         steady_ms: orchestrated.steady_ms,
         samples: load_result.samples.clone(),
-        faults: orchestrated.faults.clone(),
+        faults,
+        primaries: observed.primaries,
+        trials: trials.concat(),
+        alarms: observed.alarms,
         leader_terms: load_result.leader_terms.clone(),
         replicas: load_result.replicas.clone(),
         load: load_result.load,
@@ -173,7 +188,10 @@ async fn run_locked(
     );
     setting
         .folder
-        .write_with(&run, &Regions::of(&load_result.shop, primaries))?;
+        .write_with(&run, &Regions::of(&load_result.shop))?;
+    if matches!(run.grade(), Grade::Fail | Grade::Invalid) {
+        save_diagnosis(&logs, topology, setting.folder).await;
+    }
     Ok(run)
 }
 
@@ -195,26 +213,10 @@ async fn follow_feed(poller: Option<&mut FeedPoller>) -> Infallible {
     }
 }
 
-/// Records each change of PostgreSQL's primary, with its time.
-async fn follow_primary(
-    runner: &StepRunner<'_>,
-    seen: &mut Vec<(u64, Option<String>)>,
-) -> Infallible {
-    // A site file has no addresses at which to ask.
-    if runner.injector.site().is_ok() {
-        pending::<()>().await;
-    }
-    loop {
-        if let Ok(topology) = runner.injector.topology().await {
-            let primary = match primary::find(&topology).await {
-                // One slow response of Patroni is no failover.
-                None => primary::find(&topology).await,
-                found => found,
-            };
-            if seen.last().is_none_or(|(_, last)| *last != primary) {
-                seen.push((runner.now_ms(), primary));
-            }
-        }
-        tokio::time::sleep(PRIMARY_POLL_INTERVAL).await;
+/// Keeps what explains a run that has not passed.
+async fn save_diagnosis(logs: &Logs, topology: &Topology, folder: &Folder) {
+    let metrics = save_metrics(topology, &folder.path().join("metrics")).await;
+    if let Err(error) = metrics.and(logs.save(&folder.path().join("logs"))) {
+        eprintln!("The folder of the run lacks some logs or metrics: {error}");
     }
 }

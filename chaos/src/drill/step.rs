@@ -1,23 +1,19 @@
 //! Runs one step: resolves the target, injects the fault, verifies it, and heals it.
 
 use std::{
-    collections::BTreeSet,
     fmt,
     sync::{Mutex, OnceLock, PoisonError},
     time::Duration,
 };
 
-use deploy_api::ProcessKind;
-use tokio::{
-    io::{AsyncBufRead, AsyncBufReadExt, BufReader, Lines, Stdin},
-    time::{Instant, sleep, sleep_until},
-};
+use tokio::time::{Instant, sleep, sleep_until};
 
-use super::resources::Readings;
+use super::{keys::Keys, resources::Readings};
 use crate::{
-    experiment::{Experiment, Step, show},
-    fault::{Injected, Injector, Proof, Snapshot},
-    run::{Fault, short_target},
+    experiment::{Condition, Experiment, Step, show},
+    fault::{Injected, Injector, Planned, Proof, Snapshot},
+    run::Fault,
+    shell::{self, Vars},
     workload::Meter,
 };
 
@@ -39,10 +35,13 @@ pub enum Event {
     Gate { window: Duration },
     Steady,
     Next { what: String },
+    Awaiting { what: String },
+    Skipped { why: String },
     Injected { what: String },
     Verified { what: String, reason: String },
     NotObserved { what: String, reason: String },
     Healed { what: String },
+    Outside { what: String },
     Recovering { within: Duration },
     SteadyAgain,
     EndingEarly { why: String },
@@ -57,6 +56,9 @@ impl fmt::Display for Event {
             Self::Gate { window } => write!(f, "waiting for a steady state of {}", show(*window)),
             Self::Steady => f.write_str("steady; the schedule begins"),
             Self::Next { what } => write!(f, "next: {what}; press Enter to continue"),
+            Self::Awaiting { what } => write!(f, "{what} waits for its condition"),
+            Self::Skipped { why } => write!(f, "skipping an optional step: {why}"),
+            Self::Outside { what } => write!(f, "somebody else has caused {what}"),
             Self::Injected { what } => write!(f, "{what}"),
             Self::Verified { what, reason } => write!(f, "{what} took effect: {reason}"),
             Self::NotObserved { what, reason } => write!(f, "{what} DID NOT TAKE EFFECT: {reason}"),
@@ -91,12 +93,14 @@ pub(super) struct StepRunner<'a> {
     pub(super) injector: &'a Injector,
     pub(super) meter: &'a Meter,
     pub(super) tell: &'a (dyn Fn(&Event) + Sync),
-    pub(super) pace: Pace,
     /// The resources in the steady state before the first fault, if the experiment judges them.
     pub(super) baseline: OnceLock<Readings>,
     faults: Mutex<Vec<Fault>>,
     steady_ms: OnceLock<u64>,
-    keys: tokio::sync::Mutex<Option<Lines<BufReader<Stdin>>>>,
+    /// The effects to which the shop did not react as it must.
+    mishandled: Mutex<Vec<String>>,
+    /// Only at an interactive pace.
+    keys: Option<Keys>,
 }
 
 impl<'a> StepRunner<'a> {
@@ -105,17 +109,16 @@ impl<'a> StepRunner<'a> {
         pace: Pace,
         tell: &'a (dyn Fn(&Event) + Sync),
     ) -> Self {
-        let keys = (pace == Pace::Interactive).then(|| BufReader::new(tokio::io::stdin()).lines());
         Self {
             experiment,
             injector,
             meter,
             tell,
-            pace,
             baseline: OnceLock::new(),
             faults: Mutex::default(),
             steady_ms: OnceLock::new(),
-            keys: tokio::sync::Mutex::new(keys),
+            mishandled: Mutex::default(),
+            keys: (pace == Pace::Interactive).then(|| Keys::new(&experiment.schedule())),
         }
     }
 
@@ -150,59 +153,96 @@ impl<'a> StepRunner<'a> {
         })
     }
 
-    /// In interactive mode, waits for Enter.
-    async fn wait(&self, what: &str) -> Result<(), String> {
-        if let Some(keys) = self.keys.lock().await.as_mut() {
-            (self.tell)(&Event::Next {
-                what: what.to_owned(),
-            });
-            enter(keys, what).await?;
-        }
-        Ok(())
+    pub(super) fn mishandled(&self) -> Vec<String> {
+        let found = self.mishandled.lock();
+        found.unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Waits until `at`, or in interactive mode for the step's turn and for Enter.
+    async fn wait(&self, nth: usize, at: Instant, what: String) -> Result<(), String> {
+        let Some(keys) = &self.keys else {
+            sleep_until(at).await;
+            return Ok(());
+        };
+        keys.turn_of(nth).await;
+        (self.tell)(&Event::Next { what: what.clone() });
+        keys.enter(&what).await
     }
 
     /// The error says why the run proves nothing.
     pub(super) async fn step(&self, nth: usize, step: &Step, began: Instant) -> Result<(), String> {
         let pick = &step.pick;
         let wanted = format!("{} at {}", pick.entry.name, pick.target);
-        match self.pace {
-            Pace::Schedule => sleep_until(began + step.at).await,
-            Pace::Interactive => {
-                self.wait(&format!("{wanted} ({})", pick.entry.about))
-                    .await?
+        let next = format!("{wanted} ({})", pick.entry.about);
+        self.wait(nth, began + step.at, next).await?;
+        let done = match self.inject(nth, step, &wanted).await {
+            Ok((injected, fault)) => self.hold(nth, step, injected, fault).await?,
+            Err(why) => Err(why),
+        };
+        self.keys.iter().for_each(|keys| keys.finish(nth));
+        match done {
+            Err(why) if step.is_optional => {
+                (self.tell)(&Event::Skipped { why });
+                Ok(())
             }
+            done => done,
         }
+    }
+
+    async fn inject(
+        &self,
+        nth: usize,
+        step: &Step,
+        wanted: &str,
+    ) -> Result<(Injected, Fault), String> {
         let seed = self.experiment.seed_of_step(nth);
-        let (targets, snapshot) = self
-            .resolve(step, seed)
+        let failed = |error: anyhow::Error| format!("cannot inject {wanted}: {error:#}");
+        let snapshot = self
+            .snapshot_with_target(step, seed)
             .await
-            .map_err(|why| format!("{wanted}: {why}"))?;
-        let what = format!(
-            "{} at {}",
-            pick.entry.name,
-            short_target(&targets.join(", "))
-        );
-        let failed = |error: anyhow::Error| format!("cannot inject {what}: {error:#}");
-        let action = self
-            .injector
-            .plan(pick.fault, &targets, &snapshot)
             .map_err(failed)?;
+        let planned = self
+            .injector
+            .plan(&step.pick, &snapshot, seed)
+            .map_err(failed)?;
+        if let Some(condition) = &step.when {
+            (self.tell)(&Event::Awaiting {
+                what: wanted.to_owned(),
+            });
+            until(condition, &planned, &snapshot)
+                .await
+                .map_err(failed)?;
+        }
+        let fault = planned.fault.clone();
         let id = format!("{}-{nth}", self.experiment.name);
         let injected = self
             .injector
-            .inject(&id, action, self.experiment.abort.lease)
-            .await
-            .map_err(failed)?;
+            .inject(&id, planned, self.experiment.abort.lease);
+        Ok((injected.await.map_err(failed)?, fault))
+    }
+
+    /// Records, proves and heals a fault. The inner error says why it had no effect.
+    async fn hold(
+        &self,
+        nth: usize,
+        step: &Step,
+        mut injected: Injected,
+        fault: Fault,
+    ) -> Result<Result<(), String>, String> {
         // An injection can take longer than the planned time.
-        let heal_at = Instant::now() + pick.time;
+        let heal_at = Instant::now() + step.pick.time;
+        let what = fault.label().replacen(' ', " at ", 1);
         (self.tell)(&Event::Injected { what: what.clone() });
-        let index = self.note(pick.entry.name, &targets, &snapshot, &injected);
-        let mut proved = self.prove(&what, index, &injected).await;
+        let from_ms = self.meter.ms_at(injected.began());
+        let index = self.with(|faults| {
+            faults.push(Fault { from_ms, ..fault });
+            faults.len() - 1
+        });
+        let proved = self.prove(&what, index, &mut injected).await;
+        let mut waited = Ok(());
         if proved.is_ok() {
-            match self.pace {
-                Pace::Schedule => sleep_until(heal_at).await,
-                Pace::Interactive => proved = self.wait(&format!("heal {what}")).await,
-            }
+            self.keys.iter().for_each(Keys::pass);
+            waited = self.wait(nth, heal_at, format!("heal {what}")).await;
         }
         let was_there = injected
             .heal()
@@ -212,110 +252,79 @@ impl<'a> StepRunner<'a> {
         self.with(|faults| faults[index].to_ms = Some(now_ms));
         (self.tell)(&Event::Healed { what: what.clone() });
         match was_there {
-            true => proved,
+            true => waited.map(|()| proved),
             false => Err(format!(
                 "{what} ended too early, because its lease was not renewed"
             )),
         }
     }
 
-    async fn resolve(&self, step: &Step, seed: u64) -> Result<(Vec<String>, Snapshot), String> {
+    async fn snapshot_with_target(&self, step: &Step, seed: u64) -> anyhow::Result<Snapshot> {
         let until = Instant::now() + RESOLVES_WITHIN;
         loop {
-            let found = match self.injector.snapshot().await {
-                Ok(snapshot) => match step.pick.target.resolve(&snapshot, seed) {
-                    Ok(targets) => return Ok((targets, snapshot)),
-                    Err(error) => error.to_string(),
-                },
-                Err(error) => format!("{error:#}"),
-            };
-            if Instant::now() > until {
-                return Err(found);
+            let found = self.injector.snapshot().await.and_then(|snapshot| {
+                step.pick.target.resolve(&snapshot, seed)?;
+                Ok(snapshot)
+            });
+            if found.is_ok() || Instant::now() > until {
+                return found;
             }
             sleep(POLL_INTERVAL).await;
         }
     }
 
-    fn note(
-        &self,
-        name: &str,
-        targets: &[String],
-        snapshot: &Snapshot,
-        injected: &Injected,
-    ) -> usize {
-        let at = targets.iter().filter_map(|name| snapshot.process(name));
-        let mut edges = BTreeSet::new();
-        let mut regions = BTreeSet::new();
-        for process in at {
-            regions.insert(process.region.clone());
-            if process.kind == ProcessKind::Edge {
-                edges.insert(process.region.clone());
+    async fn prove(&self, what: &str, index: usize, injected: &mut Injected) -> Result<(), String> {
+        let proof = injected.proof().await;
+        let proof = proof.unwrap_or_else(|error| Proof::NotObserved(format!("{error:#}")));
+        if let Proof::Mishandled(effect) = &proof {
+            let found = self.mishandled.lock();
+            found
+                .unwrap_or_else(PoisonError::into_inner)
+                .push(effect.clone());
+        }
+        let what = what.to_owned();
+        match proof {
+            Proof::Verified(reason) | Proof::Mishandled(reason) => {
+                self.with(|faults| faults[index].proof = Some(reason.clone()));
+                (self.tell)(&Event::Verified { what, reason });
+                Ok(())
+            }
+            Proof::NotObserved(reason) => {
+                let why = format!("{what} did not take effect: {reason}");
+                (self.tell)(&Event::NotObserved { what, reason });
+                Err(why)
             }
         }
-        // Without a leader, the stock of every region gets older.
-        let is_global = name == "leader.transfer"
-            || snapshot
-                .leader
-                .as_ref()
-                .is_some_and(|leader| targets.contains(leader));
-        let fault = Fault {
-            name: name.to_owned(),
-            target: targets.join(", "),
-            from_ms: self.meter.ms_at(injected.began()),
-            without: edges.into_iter().collect(),
-            regions: if is_global {
-                Vec::new()
-            } else {
-                regions.into_iter().collect()
-            },
-            ..Fault::default()
-        };
-        self.with(|faults| {
-            faults.push(fault);
-            faults.len() - 1
-        })
     }
+}
 
-    async fn prove(&self, what: &str, index: usize, injected: &Injected) -> Result<(), String> {
-        let (proved, reason) = match injected.proof().await {
-            Ok(Proof::Verified(reason)) => (true, reason),
-            Ok(Proof::NotObserved(reason)) => (false, reason),
-            Err(error) => (false, format!("{error:#}")),
-        };
-        let what = what.to_owned();
-        if proved {
-            self.with(|faults| faults[index].proof = Some(reason.clone()));
-            (self.tell)(&Event::Verified { what, reason });
-            return Ok(());
+/// Repeats the condition's command until it succeeds. Its variables describe the first target.
+async fn until(
+    condition: &Condition,
+    planned: &Planned,
+    snapshot: &Snapshot,
+) -> anyhow::Result<()> {
+    let first = planned
+        .targets
+        .first()
+        .and_then(|name| snapshot.process(name));
+    let data = first.and_then(|of| Some(of.data_dir.as_ref()?.display().to_string()));
+    let vars = [
+        ("TARGETS", Some(planned.targets.join(" "))),
+        ("ADMIN", first.and_then(|of| of.admin.clone())),
+        ("DATA_DIR", data),
+    ];
+    let vars = Vars::from(vars.map(|(name, value)| (name.to_owned(), value.unwrap_or_default())));
+    let until = Instant::now() + condition.within;
+    loop {
+        let left = until.saturating_duration_since(Instant::now());
+        match shell::output(&condition.command, &vars, left.max(POLL_INTERVAL)).await {
+            Ok(_) => return Ok(()),
+            Err(error) if left.is_zero() => {
+                let within = show(condition.within);
+                return Err(error.context(format!("its condition did not hold within {within}")));
+            }
+            Err(_) => sleep(POLL_INTERVAL).await,
         }
-        (self.tell)(&Event::NotObserved {
-            what: what.clone(),
-            reason: reason.clone(),
-        });
-        Err(format!("{what} did not take effect: {reason}"))
-    }
-}
-
-/// Waits for Enter. Fails at the end of the input.
-async fn enter(keys: &mut Lines<impl AsyncBufRead + Unpin>, what: &str) -> Result<(), String> {
-    match keys.next_line().await {
-        Ok(Some(_)) => Ok(()),
-        _ => Err(format!("the input ended before: {what}")),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[tokio::test]
-    async fn each_enter_starts_one_step_and_the_end_of_input_is_an_error() {
-        let mut keys = BufReader::new(&b"\nyes\n"[..]).lines();
-        assert_eq!(enter(&mut keys, "first").await, Ok(()));
-        assert_eq!(enter(&mut keys, "second").await, Ok(()));
-        let why = enter(&mut keys, "process.kill at leader")
-            .await
-            .unwrap_err();
-        assert_eq!(why, "the input ended before: process.kill at leader");
     }
 }

@@ -9,13 +9,17 @@ use super::{
     bound::{abort, at_most, did_you_mean, invariant, share},
     error::ExperimentError,
     model::{
-        Abort, AbortWhen, Expect, Experiment, Invariant, LONGEST_RUN, Load, Pick, Probe, ProbeKind,
-        Random, Sale, Steady, Step,
+        Abort, AbortWhen, Condition, Expect, Experiment, Invariant, LONGEST_RUN, Load, Probe,
+        ProbeKind, Random, Sale, Steady, Step,
     },
     time::{length, show, time},
     write::{with_parameters, with_value, with_wan_limits},
 };
-use crate::fault::{CATALOG, Entry, Fault, Target};
+use crate::{
+    fault::{CATALOG, Entry, Fault, Pick, Target},
+    shell,
+    site::Commands,
+};
 
 type Text = Spanned<String>;
 
@@ -29,6 +33,7 @@ const DEFAULT_RATE: f64 = 4.0;
 const DEFAULT_INVENTORY_RATE: f64 = 8.0;
 const DEFAULT_LEASE: Duration = Duration::from_secs(5);
 const DEFAULT_AGAIN_WITHIN: Duration = Duration::from_secs(60);
+const DEFAULT_CONDITION_WITHIN: Duration = Duration::from_secs(120);
 const DEFAULT_PROBE_INTERVAL: Duration = Duration::from_secs(1);
 const DEFAULT_PROBE_TIMEOUT: Duration = Duration::from_secs(5);
 
@@ -84,6 +89,7 @@ struct LoadPart {
     sale: Option<Spanned<SalePart>>,
     #[serde(default)]
     seller: bool,
+    trials: Option<bool>,
 }
 
 #[derive(Deserialize)]
@@ -120,8 +126,17 @@ struct ProbePart {
 #[serde(deny_unknown_fields)]
 struct StepPart {
     at: Option<Text>,
+    /// Like the three commands below, it has no parameters.
+    when: Option<Text>,
+    within: Option<Text>,
+    #[serde(default)]
+    optional: bool,
     fault: Text,
-    target: Text,
+    target: Option<Text>,
+    peer: Option<Text>,
+    inject: Option<String>,
+    verify: Option<String>,
+    heal: Option<String>,
     #[serde(rename = "for")]
     time: Option<Text>,
     #[serde(default)]
@@ -156,7 +171,7 @@ struct ExpectPart {
     max_unavailable: Option<Text>,
     #[serde(default)]
     wan: WanPart,
-    invariants: Vec<Text>,
+    invariants: Option<Vec<Text>>,
     settles_within: Option<Text>,
 }
 
@@ -269,6 +284,26 @@ fn url(text: &str) -> Result<ProbeKind, &'static str> {
         .ok_or("a url begins with http:// or https://")
 }
 
+/// Those of the fault `command`, which alone needs no target.
+fn commands(step: &StepPart, pick: &Pick) -> Result<Option<Commands>, &'static str> {
+    match (pick.fault, &step.inject, &step.verify, &step.heal) {
+        (Fault::Command, Some(inject), Some(verify), heal) => Ok(Some(Commands {
+            shell: shell::local(),
+            inject: inject.clone(),
+            verify: verify.clone(),
+            heal: heal.clone().unwrap_or_else(|| ":".to_owned()),
+        })),
+        (Fault::Command, ..) => {
+            Err("a command needs `inject`, and a `verify` that proves its effect")
+        }
+        (_, None, None, None) if pick.target == Target::Nothing => {
+            Err("a step needs a target, such as target = \"leader\"")
+        }
+        (_, None, None, None) => Ok(None),
+        _ => Err("only fault = \"command\" has `inject`, `verify` and `heal`"),
+    }
+}
+
 impl Reader<'_> {
     fn wrong(&self, span: std::ops::Range<usize>, what: impl ToString) -> ExperimentError {
         ExperimentError::at(self.name, self.text, &span, what)
@@ -360,7 +395,11 @@ impl Reader<'_> {
             check(time.span(), load.time)?;
         }
         for (part, step) in file.steps.iter().zip(steps) {
-            check(part.span(), step.at + step.pick.time)?;
+            let wait = step
+                .when
+                .as_ref()
+                .map_or(Duration::ZERO, |when| when.within);
+            check(part.span(), step.at + wait + step.pick.time)?;
         }
         if let (Some(part), Some(random)) = (&file.random, random) {
             check(part.time.span(), random.time)?;
@@ -401,6 +440,7 @@ impl Reader<'_> {
             node_reads: rate(of.node_reads.as_ref(), 0.0, 0.0)?,
             sale: sale.transpose()?,
             seller: of.seller,
+            trials: of.trials.unwrap_or(true),
         })
     }
 
@@ -455,17 +495,30 @@ impl Reader<'_> {
 
     fn step(&self, of: &Spanned<StepPart>) -> Read<Step> {
         let part = of.get_ref();
-        let Some(at) = &part.at else {
+        if part.at.is_none() && part.when.is_none() {
             return Err(self.wrong(of.span(), "a step needs a begin, such as at = \"10s\""));
-        };
-        let at = self.of(at, time)?;
+        }
+        if let (None, Some(within)) = (&part.when, &part.within) {
+            return Err(self.wrong(within.span(), "`within` limits the wait for `when`"));
+        }
+        let at = self.time(part.at.as_ref(), Duration::ZERO)?;
+        let within = self.time(part.within.as_ref(), DEFAULT_CONDITION_WITHIN)?;
+        let when = part.when.as_ref().map(|command| Condition {
+            command: command.get_ref().clone(),
+            within,
+        });
         let pick = self.pick(of)?;
         match (&part.time, pick.longest) {
             (Some(range), Some(_)) => Err(self.wrong(
                 range.span(),
                 "a step has one duration; only [[random.pick]] takes a range",
             )),
-            _ => Ok(Step { at, pick }),
+            _ => Ok(Step {
+                at,
+                pick,
+                when,
+                is_optional: part.optional,
+            }),
         }
     }
 
@@ -473,6 +526,7 @@ impl Reader<'_> {
         let StepPart {
             fault: name,
             target,
+            peer,
             time,
             set,
             ..
@@ -491,9 +545,17 @@ impl Reader<'_> {
             .iter()
             .map(|(name, value)| (name.clone(), text(value)))
             .collect();
-        let fault = Fault::parse(entry.name, &set).map_err(|error| self.wrong(of.span(), error))?;
-        let target = self.of(target, |text| text.parse::<Target>())?;
-        let (length, longest) = match (time, entry.lasts()) {
+        let parse = |text: &Text| self.of(text, |text| text.parse::<Target>());
+        let target = target
+            .as_ref()
+            .map(parse)
+            .transpose()?
+            .unwrap_or(Target::Nothing);
+        let peer = peer.as_ref().map(parse).transpose()?;
+        let pick = Pick::new(entry, &set, target, peer);
+        let mut pick = pick.map_err(|error| self.wrong(of.span(), error))?;
+        pick.commands = commands(of.get_ref(), &pick).map_err(|why| self.wrong(of.span(), why))?;
+        (pick.time, pick.longest) = match (time, entry.lasts()) {
             (Some(time), true) => self.of(time, durations)?,
             (Some(time), false) => {
                 return Err(self.wrong(
@@ -501,21 +563,15 @@ impl Reader<'_> {
                     format!("{} ends by itself; remove `for`", entry.name),
                 ));
             }
-            (None, true) => {
+            (None, true) if pick.commands.is_none() => {
                 return Err(self.wrong(
                     of.span(),
                     format!("{} needs a duration, such as for = \"10s\"", entry.name),
                 ));
             }
-            (None, false) => (Duration::ZERO, None),
+            (None, _) => (Duration::ZERO, None),
         };
-        Ok(Pick {
-            entry,
-            fault,
-            target,
-            time: length,
-            longest,
-        })
+        Ok(pick)
     }
 
     /// Replaces each `{parameter}` with its value.
@@ -546,6 +602,14 @@ impl Reader<'_> {
             StepPart { at: Some(at), .. } => {
                 Err(self.wrong(at.span(), "the seed chooses the time; remove `at`"))
             }
+            StepPart { when: Some(_), .. }
+            | StepPart {
+                within: Some(_), ..
+            }
+            | StepPart { optional: true, .. } => Err(self.wrong(
+                pick.span(),
+                "only a [[step]] has `when`, `within` and `optional`",
+            )),
             _ => self.pick(pick),
         });
         let time = self.of(&of.time, length)?;
@@ -608,11 +672,13 @@ impl Reader<'_> {
             rto_ms: of.rto.as_ref().map(ms).transpose()?,
             rpo_ops: of.rpo_ops,
             max_unavailable_ms: of.max_unavailable.as_ref().map(ms).transpose()?,
-            invariants: of
-                .invariants
-                .iter()
-                .map(|text| self.of(text, invariant))
-                .collect::<Read<Vec<Invariant>>>()?,
+            invariants: match &of.invariants {
+                Some(listed) => listed
+                    .iter()
+                    .map(|text| self.of(text, invariant))
+                    .collect::<Read<_>>()?,
+                None => Invariant::all(),
+            },
             settles_within: of
                 .settles_within
                 .as_ref()

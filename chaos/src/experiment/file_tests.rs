@@ -107,6 +107,19 @@ fn errors_have_a_position_and_the_valid_values() {
             "500ms, 10s, 5m or 1h",
         ),
         ("at = \"1s\"\n", "", ":13:1: ", "needs a begin"),
+        ("target = \"follower\"", "", ":19:1: ", "needs a target"),
+        (
+            "\"leader.transfer\"",
+            "\"command\"\ninject = \":\"",
+            ":19:1: ",
+            "`verify`",
+        ),
+        (
+            "\"leader.transfer\"",
+            "\"leader.transfer\"\npeer = \"edge\"",
+            ":19:1: ",
+            "takes no peer",
+        ),
         (
             "target = \"follower\"",
             "target = \"follower\"\nfor = \"1s\"",

@@ -10,11 +10,14 @@ use crate::{
         AS_CONFIRMED, BOUNDED_STALENESS, CART_CHANGES, CONSERVATION, EVENT_FEED, EXACTLY_ONCE,
         LIMITS, LINEARIZABLE, MONEY, NO_LOST_ACK, NO_OVERSELL, ONE_ORDER, RESTOCKS, SHELF,
     },
-    fault::{Entry, Fault, Target},
+    fault::Pick,
 };
 
 /// Limit for a run. A history of some thousand operations a second must fit into memory.
 pub const LONGEST_RUN: Duration = Duration::from_secs(3 * 3_600);
+
+/// The age that the stock at an edge may have.
+pub const DEFAULT_STALENESS: Duration = Duration::from_secs(2);
 
 /// The gate may take this many windows, and a minute to open connections and fill caches.
 const GATE_WINDOWS: u32 = 3;
@@ -56,6 +59,8 @@ pub struct Load {
     pub sale: Option<Sale>,
     /// Some products belong to a seller. A shop cannot delete a seller, so a run must ask for it.
     pub seller: bool,
+    /// After each fault, the run tries to sign in and to ship until that works.
+    pub trials: bool,
 }
 
 /// All shoppers want one unit of the same product.
@@ -126,19 +131,17 @@ pub struct Step {
     /// Relative to the end of the gate.
     pub at: Duration,
     pub pick: Pick,
+    /// From `at` on, the step waits for this.
+    pub when: Option<Condition>,
+    /// The run stays valid if the fault is not possible, or shows no effect.
+    pub is_optional: bool,
 }
 
-/// A fault with its target and duration.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Pick {
-    pub entry: &'static Entry,
-    pub fault: Fault,
-    /// Resolved when the fault begins.
-    pub target: Target,
-    /// Zero for faults that end by themselves.
-    pub time: Duration,
-    /// In `[random]`, the seed draws a duration from `time` to this one.
-    pub longest: Option<Duration>,
+/// A shell command that must exit with 0 within a time.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Condition {
+    pub command: String,
+    pub within: Duration,
 }
 
 /// Faults that the seed selects.
@@ -216,6 +219,12 @@ impl Invariant {
         (EVENT_FEED, Self::EventFeed),
     ];
 
+    /// What an experiment expects if it lists nothing.
+    pub(super) fn all() -> Vec<Self> {
+        let named = Self::NAMES.into_iter().map(|(_, invariant)| invariant);
+        named.chain([Self::Stale(DEFAULT_STALENESS)]).collect()
+    }
+
     /// The check that decides about this invariant.
     pub fn check(&self) -> &'static str {
         Self::NAMES
@@ -285,7 +294,12 @@ fn draw(of: &Random, seed: u64) -> Vec<Step> {
             pick.time += Duration::from_millis(random.random_range(0..=more_ms));
         }
         if at + pick.time <= of.time {
-            steps.push(Step { at, pick });
+            steps.push(Step {
+                at,
+                pick,
+                when: None,
+                is_optional: false,
+            });
         }
         begins += of.every;
     }

@@ -5,15 +5,16 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
-    time::Duration,
+    time::{Duration, SystemTime},
 };
 
 use anyhow::ensure;
-use deploy_api::MAX_LEASE;
+use deploy_api::{MAX_LEASE, POWER_CUT_DELAY, ProcessFault};
 use tokio::{task::JoinHandle, time::Instant};
 
 use super::{
-    injector::Injector,
+    announcement::Announced,
+    injector::{Injector, Planned},
     plan::Action,
     proof::{self, Baseline, Proof},
 };
@@ -28,6 +29,7 @@ pub struct Injected {
     lost: Arc<AtomicBool>,
     lease: Duration,
     began: Instant,
+    announced: Announced,
 }
 
 impl Drop for Injected {
@@ -43,9 +45,15 @@ impl Injector {
     pub async fn inject(
         &self,
         id: &str,
-        action: Action,
+        planned: Planned,
         lease: Duration,
     ) -> anyhow::Result<Injected> {
+        let Planned {
+            action,
+            fault,
+            time,
+            ..
+        } = planned;
         ensure!(
             !lease.is_zero() && lease <= MAX_LEASE,
             "a lease must be at most {} s",
@@ -59,7 +67,17 @@ impl Injector {
         let lost = Arc::new(AtomicBool::new(false));
         let injector = self.clone();
         let id_of = id.to_owned();
-        let began = Instant::now();
+        let delay = match action {
+            Action::Processes {
+                fault: ProcessFault::PowerCut,
+                ..
+            } => POWER_CUT_DELAY,
+            _ => Duration::ZERO,
+        };
+        let began = Instant::now() + delay;
+        let folder = self.folder_of_announcements();
+        let announced = Announced::new(&folder, id, fault, SystemTime::now() + delay);
+        announced.publish();
         let mut injected = Injected {
             injector,
             id: id_of,
@@ -69,12 +87,15 @@ impl Injector {
             lost: lost.clone(),
             lease,
             began,
+            announced,
         };
         if let Err(error) = self.begin(id, &injected.action, lease).await {
             // A part of the fault may already be active.
             let _ = self.end(id, &injected.action).await;
             return Err(error);
         }
+        injected.announced.announcement.ends = time.map(|time| SystemTime::now() + time);
+        injected.announced.publish();
         if injected.lasts() {
             let injector = self.clone();
             let id = id.to_owned();
@@ -93,18 +114,15 @@ impl Injected {
         self.began
     }
 
-    pub fn action(&self) -> &Action {
-        &self.action
-    }
-
     /// Verifies the effect of the fault.
-    pub async fn proof(&self) -> anyhow::Result<Proof> {
+    pub async fn proof(&mut self) -> anyhow::Result<Proof> {
         let proof = proof::prove(&self.injector, (&self.id, &self.action), &self.baseline).await?;
-        Ok(if self.lease_expired() {
-            Proof::NotObserved("its lease expired too early".to_owned())
-        } else {
-            proof
-        })
+        if self.lease_expired() {
+            return Ok(Proof::NotObserved("its lease expired too early".to_owned()));
+        }
+        self.announced.announcement.fault.proof = proof.effect().map(str::to_owned);
+        self.announced.publish();
+        Ok(proof)
     }
 
     /// True if a renewal failed. The fault may have healed too early.
@@ -116,7 +134,7 @@ impl Injected {
     fn lasts(&self) -> bool {
         matches!(
             self.action,
-            Action::Processes { .. } | Action::Links(_) | Action::Commands { .. }
+            Action::Processes { .. } | Action::Links(_) | Action::Commands(_)
         )
     }
 

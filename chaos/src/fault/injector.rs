@@ -1,7 +1,7 @@
 //! Tells the launcher, or the driver of a site, to begin, renew and end faults.
 
 use std::{
-    path::Path,
+    path::{Path, PathBuf},
     sync::{
         Arc,
         atomic::{AtomicBool, Ordering},
@@ -9,19 +9,33 @@ use std::{
     time::Duration,
 };
 
-use anyhow::Context;
+use anyhow::{Context, ensure};
 use deploy_api::{ActiveFault, Control, LeasedFault, MAX_LEASE, ProcessFault, Topology};
 use fault_proxy::{FaultView, LinkView, ProxyClient};
 use inventory_api::AdminClient;
-use tokio::task::spawn_blocking;
+use tokio::{
+    task::spawn_blocking,
+    time::{Instant, sleep},
+};
 
 use super::{
-    kind::Fault,
-    plan::{Action, on_a_site, plan},
+    announcement::{Announcement, describe},
+    kind::{Entry, Fault},
+    partition::ShapeError,
+    pick::Pick,
+    plan::{Action, plan},
     primary,
     snapshot::Snapshot,
 };
-use crate::{deployment::Deployment, site::Site};
+use crate::{
+    deployment::Deployment,
+    run,
+    site::{Faults, Script, Site},
+};
+
+/// Longest wait for a process to work after its fault. A standby may need a new copy.
+const READY_WITHIN: Duration = Duration::from_secs(120);
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Renewals during one lease. Two of them may fail.
 const RENEWALS: u32 = 3;
@@ -36,6 +50,19 @@ pub struct Injector {
     backend: Backend,
     proxy: Option<ProxyClient>,
     admin: AdminClient,
+    /// The faults that consist of shell commands.
+    scripts: Arc<Faults>,
+}
+
+/// A fault that is possible now.
+#[derive(Clone, Debug)]
+pub struct Planned {
+    pub targets: Vec<String>,
+    pub action: Action,
+    /// As a report shows it, without its times.
+    pub fault: run::Fault,
+    /// How long it should last. `None` if that is unknown.
+    pub time: Option<Duration>,
 }
 
 #[derive(Clone)]
@@ -78,42 +105,92 @@ impl Injector {
             admin: topology.inventory_admin()?,
             backend: Backend::Launcher(control),
             proxy,
+            scripts: Arc::new(Faults::without_driver(
+                topology_file.with_file_name("faults"),
+            )),
         })
     }
 
     pub async fn of(deployment: &Deployment) -> anyhow::Result<Self> {
         match deployment {
             Deployment::Launcher(file) => Self::open(file).await,
-            Deployment::Site(site) => Ok(Self {
-                admin: site.topology().inventory_admin()?,
-                backend: Backend::Site(site.clone()),
-                proxy: None,
-            }),
+            Deployment::Site(site) => {
+                let mut entries = site.faults.names().map(Entry::named);
+                entries
+                    .try_for_each(|entry| entry.map(drop))
+                    .context("the site's driver")?;
+                Ok(Self {
+                    admin: site.topology().inventory_admin()?,
+                    backend: Backend::Site(site.clone()),
+                    proxy: None,
+                    scripts: site.faults.clone(),
+                })
+            }
         }
     }
 
-    pub(crate) fn site(&self) -> anyhow::Result<&Site> {
+    pub(crate) fn site(&self) -> Option<&Site> {
         match &self.backend {
-            Backend::Site(site) => Ok(site),
-            Backend::Launcher(_) => anyhow::bail!("the launcher has no driver"),
+            Backend::Site(site) => Some(site),
+            Backend::Launcher(_) => None,
         }
+    }
+
+    pub(crate) fn scripts(&self) -> &Faults {
+        &self.scripts
+    }
+
+    pub(super) fn folder_of_announcements(&self) -> PathBuf {
+        self.scripts.folder().with_file_name("announcements")
+    }
+
+    /// The active faults that any `chaos` on this machine has injected, the oldest first.
+    pub fn announced(&self) -> Vec<Announcement> {
+        Announcement::all_in(&self.folder_of_announcements())
     }
 
     /// The error says why the fault is not possible now.
-    pub fn plan(
-        &self,
-        fault: Fault,
-        targets: &[String],
-        snapshot: &Snapshot,
-    ) -> anyhow::Result<Action> {
-        let Backend::Site(site) = &self.backend else {
-            return Ok(plan(fault, targets, snapshot)?);
+    pub fn plan(&self, pick: &Pick, snapshot: &Snapshot, seed: u64) -> anyhow::Result<Planned> {
+        let name = pick.entry.name;
+        let mut targets = pick.target.resolve(snapshot, seed)?;
+        let script = |commands| {
+            Action::Commands(Script {
+                fault: name.to_owned(),
+                processes: targets.clone(),
+                commands,
+                vars: pick.vars(),
+            })
         };
-        let (fault, _) = site.faults.find(on_a_site(fault))?;
-        site.faults.check_targets(targets)?;
-        Ok(Action::Commands {
-            processes: targets.to_vec(),
-            fault,
+        let action = match (&pick.commands, &pick.peer) {
+            (Some(own), _) => script(own.clone()),
+            _ if self.site().is_some() && pick.fault != Fault::LeaderTransfer => {
+                let damages = matches!(
+                    pick.fault,
+                    Fault::Process(ProcessFault::PowerCut | ProcessFault::Corrupt(_))
+                );
+                ensure!(!damages, "{name} damages data, so it needs a demo shop");
+                ensure!(pick.peer.is_none(), "a site has no faults of single links");
+                script(self.scripts.find(name, &targets)?.clone())
+            }
+            (None, Some(peer)) => {
+                let peers = peer.resolve(snapshot, seed)?;
+                let between = snapshot.clone().between(&targets, &peers);
+                ensure!(!between.links.is_empty(), ShapeError::NothingBetween);
+                plan(pick.fault, &targets, &between)?
+            }
+            (None, None) => plan(pick.fault, &targets, snapshot)?,
+        };
+        if let Action::Processes { processes, .. } = &action {
+            targets.clone_from(processes);
+        }
+        Ok(Planned {
+            fault: run::Fault {
+                peer: pick.peer.as_ref().map(ToString::to_string),
+                ..describe(name, &targets, snapshot)
+            },
+            targets,
+            action,
+            time: Some(pick.time).filter(|time| !time.is_zero()),
         })
     }
 
@@ -144,17 +221,20 @@ impl Injector {
             }
             Backend::Site(site) => (site.with_targets(), site.primary(), self.admin.view().await),
         };
-        let Ok(view) = view else {
-            return Ok(Snapshot {
-                primary,
-                ..Snapshot::of(topology, None)
-            });
+        let snapshot = match view {
+            Ok(view) => {
+                let voters = Vec::from_iter(view.voters().map(|member| member.address.clone()));
+                let leader = view.leader.map(|leader| (leader.address, view.term));
+                Snapshot::of(topology, leader).with_voters(&voters)
+            }
+            Err(_) => Snapshot::of(topology, None),
         };
-        let voters: Vec<String> = view.voters().map(|member| member.address.clone()).collect();
-        let leader = view.leader.map(|leader| (leader.address, view.term));
+        let announced = self.announced();
+        let faulty = announced.iter().flat_map(|of| of.fault.targets());
         Ok(Snapshot {
             primary,
-            ..Snapshot::of(topology, leader).with_voters(&voters)
+            faulty: faulty.map(str::to_owned).collect(),
+            ..snapshot
         })
     }
 
@@ -170,11 +250,11 @@ impl Injector {
 
     /// The number of active faults. On a site, each instance counts.
     pub(crate) async fn count_active(&self) -> anyhow::Result<usize> {
-        if let Backend::Site(site) = &self.backend {
-            return Ok(site.faults.active());
+        if self.site().is_some() {
+            return Ok(self.scripts.active());
         }
         let (processes, links) = self.active().await?;
-        Ok(processes.len() + links.len())
+        Ok(processes.len() + links.len() + self.scripts.active())
     }
 
     pub(super) async fn links(&self) -> anyhow::Result<Vec<LinkView>> {
@@ -198,11 +278,10 @@ impl Injector {
         action: &Action,
         lease: Duration,
     ) -> anyhow::Result<()> {
-        let Action::Commands { processes, fault } = action else {
-            return Ok(());
-        };
-        let faults = &self.site()?.faults;
-        faults.prepare(id, (*fault, processes), lease).await
+        match action {
+            Action::Commands(script) => self.scripts.prepare(id, script, lease).await,
+            _ => Ok(()),
+        }
     }
 
     pub(super) async fn begin(
@@ -212,7 +291,7 @@ impl Injector {
         lease: Duration,
     ) -> anyhow::Result<()> {
         match action {
-            Action::Commands { .. } => self.site()?.faults.begin(id, lease / RENEWALS).await,
+            Action::Commands(_) => self.scripts.begin(id, lease / RENEWALS).await,
             Action::Processes { processes, fault } => {
                 self.inject_into(id, processes.clone(), *fault, lease).await
             }
@@ -230,7 +309,7 @@ impl Injector {
             Action::Restart { processes } => {
                 for (nth, process) in processes.iter().enumerate() {
                     if nth > 0 {
-                        tokio::time::sleep(MIN_READY).await;
+                        sleep(MIN_READY).await;
                     }
                     // With a lease, the process starts again even if this program is killed now.
                     self.inject_into(id, vec![process.clone()], ProcessFault::Stopped, MAX_LEASE)
@@ -285,8 +364,8 @@ impl Injector {
 
     /// Renews all parts of the fault. Returns false if one of them no longer exists.
     pub(super) async fn is_there(&self, id: &str, action: &Action, lease: Duration) -> bool {
-        if let Backend::Site(site) = &self.backend {
-            return site.faults.renew(id);
+        if let Action::Commands(_) = action {
+            return self.scripts.renew(id);
         }
         let mut all = true;
         for name in parts(id, action) {
@@ -305,30 +384,68 @@ impl Injector {
         for name in parts(id, action) {
             match action {
                 Action::Links(_) => self.proxy()?.heal(&name).await?,
-                Action::Processes { .. } | Action::Restart { .. } => {
-                    self.supervisor(move |control| control.heal(&name)).await?
+                Action::Processes { processes, .. } | Action::Restart { processes } => {
+                    self.supervisor(move |control| control.heal(&name)).await?;
+                    self.until_ready(processes).await?;
                 }
-                Action::Commands { .. } => self.site()?.faults.end(&name).await?,
+                Action::Commands(_) => self.scripts.end(&name).await?,
                 Action::Transfer { .. } => {}
             }
         }
         Ok(())
     }
 
+    /// Returns early if another fault, or a process that somebody has stopped, may keep them from
+    /// becoming ready.
+    async fn until_ready(&self, processes: &[String]) -> anyhow::Result<()> {
+        let began = Instant::now();
+        loop {
+            let names = processes.to_vec();
+            let unready = self
+                .supervisor(move |control| control.unready(&names))
+                .await?;
+            if unready.is_empty() {
+                return Ok(());
+            }
+            let (of_processes, of_links) = self.active().await?;
+            let all = self.topology().await?.processes;
+            let mut others = all.iter().filter(|of| !processes.contains(&of.name));
+            // A promotion that still waits has no lease.
+            if of_processes.iter().any(|fault| fault.left_ms > 0)
+                || !of_links.is_empty()
+                || others.any(|process| process.pid.is_none())
+            {
+                return Ok(());
+            }
+            ensure!(
+                began.elapsed() < READY_WITHIN,
+                "{} did not become ready within {} s",
+                unready.join(", "),
+                READY_WITHIN.as_secs()
+            );
+            sleep(POLL_INTERVAL).await;
+        }
+    }
+
     /// Heals all faults, including those of other programs.
     pub async fn heal_all(&self) -> anyhow::Result<()> {
-        if let Backend::Site(site) = &self.backend {
-            return site.faults.heal_all().await;
+        if self.site().is_some() {
+            return self.scripts.heal_all().await;
         }
-        let links = match &self.proxy {
+        let active = self.supervisor(|control| control.active_faults()).await?;
+        let heal_links = async || match &self.proxy {
             Some(proxy) => proxy.heal_all().await.context("cannot heal the links"),
             None => Ok(()),
         };
+        let links = heal_links().await;
         // Heal the processes even if the fault proxy does not answer. It may be one of them.
         self.supervisor(|control| control.heal_all()).await?;
-        match (&self.proxy, links) {
-            (Some(proxy), Err(_)) => Ok(proxy.heal_all().await?),
-            (_, links) => links,
+        if links.is_err() {
+            heal_links().await?;
         }
+        let processes = Vec::from_iter(active.into_iter().flat_map(|fault| fault.processes));
+        let ready = self.until_ready(&processes).await;
+        // Such a command may need the shop.
+        self.scripts.heal_all().await.and(ready)
     }
 }

@@ -2,14 +2,14 @@
 
 use std::{collections::BTreeMap, num::NonZeroU64};
 
-use deploy_api::ProcessFault;
+use deploy_api::{Damage, ProcessFault};
 use fault_proxy::{Condition, Impairment};
 use humantime::parse_duration;
 use serde::Serialize;
 
 use super::partition::Shape;
 
-/// A parameter of a fault: a number, or a time such as `80ms`.
+/// A parameter of a fault: a number, a time such as `80ms`, or one of some words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
 pub struct Parameter {
     pub name: &'static str,
@@ -18,6 +18,9 @@ pub struct Parameter {
     pub default: i64,
     pub least: i64,
     pub most: i64,
+    /// If there are any, the value is the index of one of them.
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    pub words: &'static [&'static str],
 }
 
 /// A fault as users see it.
@@ -33,6 +36,9 @@ impl Parameter {
     fn parse(&self, text: &str) -> Option<i64> {
         let ms = |text| i64::try_from(parse_duration(text).ok()?.as_millis()).ok();
         let value = match (self.unit, text.strip_prefix('-')) {
+            _ if !self.words.is_empty() => {
+                (0..).zip(self.words).find(|(_, of)| **of == text)?.0.into()
+            }
             ("", _) => text.parse().ok(),
             (_, Some(text)) => ms(text).map(|ms| -ms),
             _ => ms(text),
@@ -40,7 +46,16 @@ impl Parameter {
         value.filter(|value| (self.least..=self.most).contains(value))
     }
 
+    /// The default, as users write it.
+    pub fn example(&self) -> String {
+        let word = self.words.first().map(|word| (*word).to_owned());
+        word.unwrap_or_else(|| format!("{}{}", self.default, self.unit))
+    }
+
     pub fn range(&self) -> String {
+        if !self.words.is_empty() {
+            return format!("one of {}", self.words.join(", "));
+        }
         let Self {
             unit, least, most, ..
         } = self;
@@ -55,16 +70,14 @@ const fn number(name: &'static str, default: i64, least: i64, most: i64) -> Para
         default,
         least,
         most,
+        words: &[],
     }
 }
 
 const fn time(name: &'static str, default: i64, least: i64, most: i64) -> Parameter {
     Parameter {
-        name,
         unit: "ms",
-        default,
-        least,
-        most,
+        ..number(name, default, least, most)
     }
 }
 
@@ -74,6 +87,13 @@ const LATENCY: &[Parameter] = &[
     time("jitter", 0, 0, 60_000),
 ];
 const BANDWIDTH: &[Parameter] = &[number("bytes_per_s", 10_000, 1, 1_000_000_000)];
+const LOSS: &[Parameter] = &[number("loss_percent", 10, 1, 99)];
+const SYNC: &[Parameter] = &[time("latency", 500, 1, 600_000)];
+const DAMAGES: [Damage; 3] = [Damage::Flip, Damage::Cut, Damage::Delete];
+const DAMAGE: &[Parameter] = &[Parameter {
+    words: &["flip", "cut", "delete"],
+    ..number("damage", 0, 0, 2)
+}];
 const CLOCK: &[Parameter] = &[time("offset", 60_000, -86_400_000, 86_400_000)];
 
 const fn entry(name: &'static str, parameters: &'static [Parameter], about: &'static str) -> Entry {
@@ -85,7 +105,7 @@ const fn entry(name: &'static str, parameters: &'static [Parameter], about: &'st
 }
 
 /// All faults, in the order in which `chaos inject` lists them.
-pub const CATALOG: [Entry; 21] = [
+pub const CATALOG: [Entry; 26] = [
     entry(
         "process.kill",
         &[],
@@ -152,6 +172,11 @@ pub const CATALOG: [Entry; 21] = [
         "limit the bandwidth to and from the targets",
     ),
     entry(
+        "link.loss",
+        LOSS,
+        "lose packets to and from the targets, so that TCP must send them again",
+    ),
+    entry(
         "link.black-hole",
         &[],
         "accept connections to the targets, and drop all bytes",
@@ -162,20 +187,23 @@ pub const CATALOG: [Entry; 21] = [
         "reset the connections to and from the targets, new ones too",
     ),
     entry("link.refuse", &[], "refuse new connections to the targets"),
+    entry("disk.full", &[], "writes of the targets fail with ENOSPC"),
+    entry("disk.sync-fails", &[], "syncs of the targets fail with EIO"),
+    entry("disk.slow", SYNC, "each sync of the targets takes longer"),
     entry(
-        "disk.full",
+        "disk.power-cut",
         &[],
-        "writes of an inventory node fail with ENOSPC",
+        "kill the processes, undo what inventory nodes have not synced, and start them again at the end",
     ),
     entry(
-        "disk.sync-fails",
-        &[],
-        "syncs of an inventory node fail with EIO",
+        "disk.corrupt",
+        DAMAGE,
+        "restart one inventory node with a damaged log, and replace the node at the end",
     ),
     entry(
         "clock.skew",
         CLOCK,
-        "set the clock of an inventory node ahead or behind",
+        "set the clock of the targets ahead or behind",
     ),
     entry(
         "member.demote",
@@ -186,6 +214,11 @@ pub const CATALOG: [Entry; 21] = [
         "leader.transfer",
         &[],
         "transfer the inventory's leadership to a target, or to another voter",
+    ),
+    entry(
+        "command",
+        &[],
+        "only in an experiment: run the step's own commands `inject`, `verify` and `heal`",
     ),
 ];
 
@@ -201,6 +234,7 @@ pub enum Fault {
         from_too: bool,
     },
     LeaderTransfer,
+    Command,
 }
 
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
@@ -222,6 +256,8 @@ pub enum FaultError {
     },
     #[error("clock.skew changes nothing, because its offset is 0")]
     NoOffset,
+    #[error("{0} takes no peer; link.*, partition.isolate and partition.one-way do")]
+    NoPeer(&'static str),
 }
 
 fn names() -> String {
@@ -254,30 +290,40 @@ impl Entry {
                 name: name.to_owned(),
             })
     }
-}
 
-impl Fault {
-    /// Returns the fault with this name. Missing parameters have their defaults.
-    pub fn parse(name: &str, given: &BTreeMap<String, String>) -> Result<Self, FaultError> {
-        let entry = Entry::named(name)?;
-        let mut values: BTreeMap<&str, i64> = entry
-            .parameters
-            .iter()
-            .map(|one| (one.name, one.default))
-            .collect();
+    /// The value of each parameter. Missing ones have their defaults.
+    pub(super) fn values(&self, given: &BTreeMap<String, String>) -> Result<Values, FaultError> {
+        let defaults = self.parameters.iter().map(|one| (one.name, one.default));
+        let mut values = Values::from_iter(defaults);
         for (name, text) in given {
-            let Some(parameter) = entry.parameters.iter().find(|one| one.name == name) else {
+            let Some(parameter) = self.parameters.iter().find(|one| one.name == name) else {
                 return Err(FaultError::UnknownParameter {
-                    fault: entry.name,
+                    fault: self.name,
                     parameter: name.clone(),
                 });
             };
             let invalid = FaultError::InvalidValue {
-                fault: entry.name,
+                fault: self.name,
                 parameter: *parameter,
             };
             values.insert(parameter.name, parameter.parse(text).ok_or(invalid)?);
         }
+        Ok(values)
+    }
+}
+
+pub(super) type Values = BTreeMap<&'static str, i64>;
+
+impl Fault {
+    /// True if it changes links, so that it can be limited to those with a peer.
+    pub fn takes_peer(self) -> bool {
+        matches!(
+            self,
+            Self::Link { .. } | Self::Partition(Shape::Isolate | Shape::OneWay)
+        )
+    }
+
+    pub(super) fn of(name: &str, values: &Values) -> Result<Self, FaultError> {
         let number = |name: &str| values.get(name).copied().unwrap_or_default();
         let percent = || u8::try_from(number("stopped_percent")).unwrap_or(99);
         Ok(match name {
@@ -293,6 +339,15 @@ impl Fault {
             "process.rolling-restart" => Self::RollingRestart,
             "disk.full" => Self::Process(ProcessFault::DiskFull),
             "disk.sync-fails" => Self::Process(ProcessFault::SyncFails),
+            "disk.slow" => Self::Process(ProcessFault::SlowDisk {
+                latency_ms: u32::try_from(number("latency")).unwrap_or_default(),
+            }),
+            "disk.power-cut" => Self::Process(ProcessFault::PowerCut),
+            "disk.corrupt" => {
+                let nth = usize::try_from(number("damage")).unwrap_or_default();
+                Self::Process(ProcessFault::Corrupt(DAMAGES[nth]))
+            }
+            "command" => Self::Command,
             "clock.skew" if number("offset") == 0 => return Err(FaultError::NoOffset),
             "clock.skew" => Self::Process(ProcessFault::Clock {
                 offset_ms: number("offset"),
@@ -332,6 +387,13 @@ fn link(name: &str, number: &dyn Fn(&str) -> i64) -> Fault {
                 true,
             )
         }
+        "link.loss" => {
+            let impairment = Impairment {
+                loss_percent: u8::try_from(number("loss_percent")).unwrap_or_default(),
+                ..Impairment::default()
+            };
+            (Condition::both_ways(impairment), true)
+        }
         "link.reset" => (
             Condition {
                 reset: true,
@@ -359,13 +421,9 @@ mod tests {
     use super::*;
 
     fn parse(name: &str, given: &[(&str, &str)]) -> Result<Fault, FaultError> {
-        Fault::parse(
-            name,
-            &given
-                .iter()
-                .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()))
-                .collect(),
-        )
+        let owned = |(name, value): &(&str, &str)| ((*name).to_owned(), (*value).to_owned());
+        let values = Entry::named(name)?.values(&given.iter().map(owned).collect())?;
+        Fault::of(name, &values)
     }
 
     #[test]
@@ -390,6 +448,7 @@ mod tests {
         assert!(said(parse("link.latency", &[("latency_ms", "80")])).contains("latency, jitter"));
         assert!(said(parse("process.kill", &[("signal", "9")])).contains("parameters: none"));
         assert!(said(parse("process.slow", &[("stopped_percent", "100")])).contains("1 to 99"));
+        assert!(said(parse("disk.corrupt", &[("damage", "1")])).contains("flip, cut, delete"));
         assert!(said(parse("clock.skew", &[("offset", "0s")])).contains("changes nothing"));
         for latency in ["0s", "80", "-1s", "2m"] {
             assert!(

@@ -36,6 +36,7 @@ const LOST: Impairment = Impairment {
     latency_us: 0,
     jitter_us: 0,
     bytes_per_s: None,
+    loss_percent: 0,
     black_hole: true,
 };
 

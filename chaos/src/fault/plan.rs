@@ -1,14 +1,14 @@
 //! Converts a fault and its targets into changes of processes and links. Pure.
 
-use deploy_api::{Link, MIN_VOTERS, ProcessFault, ProcessKind};
+use deploy_api::{Link, MIN_VOTERS, ProcessFault};
 use fault_proxy::Condition;
 
 use super::{
     kind::Fault,
-    partition::{Shape, ShapeError, cuts},
+    partition::{ShapeError, cuts},
     snapshot::Snapshot,
 };
-use crate::site::SiteFault;
+use crate::site::Script;
 
 /// Links that get the same condition.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,11 +32,8 @@ pub enum Action {
     Transfer {
         to: String,
     },
-    /// Runs the commands of a site's driver.
-    Commands {
-        processes: Vec<String>,
-        fault: SiteFault,
-    },
+    /// Runs the commands of a step, or of a site's driver.
+    Commands(Script),
 }
 
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
@@ -45,8 +42,14 @@ pub enum PlanError {
     Shape(#[from] ShapeError),
     #[error("{0} does not run, so the fault would have no effect")]
     NotRunning(String),
-    #[error("{0} is not an inventory node; only those have disk, clock and membership faults")]
+    #[error("{0} is not an inventory node")]
     NotInventory(String),
+    #[error(
+        "{0} cannot have this fault. The inventory, PostgreSQL, Redis and the catalog have a disk, and all but etcd and haproxy a clock"
+    )]
+    NoFaultPoint(String),
+    #[error("`command` needs an experiment, whose step has the commands")]
+    NoCommands,
     #[error("there is no other voter that can lead")]
     NoOtherVoter,
     #[error("{0} is not a voter, so it cannot be demoted")]
@@ -79,26 +82,25 @@ pub fn plan(fault: Fault, targets: &[String], snapshot: &Snapshot) -> Result<Act
             processes: running(processes, snapshot)?,
         }),
         Fault::LeaderTransfer => transfer(targets, snapshot),
+        Fault::Command => Err(PlanError::NoCommands),
         Fault::Process(fault) => {
-            let at_inventory = [
-                ProcessFault::DiskFull,
-                ProcessFault::SyncFails,
-                ProcessFault::Demoted,
-            ]
-            .contains(&fault)
-                || matches!(fault, ProcessFault::Clock { .. });
-            if at_inventory {
-                let other = |name: &&String| {
-                    snapshot
-                        .process(name)
-                        .is_none_or(|process| process.kind != ProcessKind::Inventory)
-                };
-                if let Some(other) = processes.iter().find(other) {
-                    return Err(PlanError::NotInventory(other.clone()));
+            let mut processes = processes;
+            // So that a region can be the target.
+            let has_part = |name: &String| {
+                snapshot
+                    .process(name)
+                    .is_some_and(|of| fault.applies_to(of.kind))
+            };
+            processes.retain(has_part);
+            match fault {
+                ProcessFault::Demoted | ProcessFault::Corrupt(_) if processes.is_empty() => {
+                    return Err(PlanError::NotInventory(targets.join(", ")));
                 }
-            }
-            if fault == ProcessFault::Demoted {
-                leaves_enough(&processes, snapshot)?;
+                _ if processes.is_empty() => {
+                    return Err(PlanError::NoFaultPoint(targets.join(", ")));
+                }
+                ProcessFault::Demoted => leaves_enough(&processes, snapshot)?,
+                _ => {}
             }
             Ok(Action::Processes {
                 processes: running(processes, snapshot)?,
@@ -108,23 +110,12 @@ pub fn plan(fault: Fault, targets: &[String], snapshot: &Snapshot) -> Result<Act
     }
 }
 
-/// `None` if only the launcher can inject it.
-pub(super) fn on_a_site(fault: Fault) -> Option<SiteFault> {
-    match fault {
-        Fault::Process(ProcessFault::Down) => Some(SiteFault::Kill),
-        Fault::Process(ProcessFault::Stopped) => Some(SiteFault::Stop),
-        Fault::Process(ProcessFault::Paused) => Some(SiteFault::Pause),
-        Fault::Partition(Shape::Isolate) => Some(SiteFault::Isolate),
-        _ => None,
-    }
-}
-
-/// A fault of a stopped process would prove nothing.
+/// A fault of a stopped process would prove nothing, and its healing would start it. That is
+/// different if another fault has stopped it.
 fn running(processes: Vec<String>, snapshot: &Snapshot) -> Result<Vec<String>, PlanError> {
     let gone = processes.iter().find(|name| {
-        snapshot
-            .process(name)
-            .is_none_or(|process| process.pid.is_none())
+        let process = snapshot.process(name);
+        process.is_none_or(|process| process.pid.is_none()) && !snapshot.faulty.contains(*name)
     });
     gone.cloned()
         .map_or(Ok(processes), |gone| Err(PlanError::NotRunning(gone)))
@@ -206,7 +197,7 @@ mod tests {
         );
         assert_eq!(
             at(Fault::Process(ProcessFault::DiskFull), "edge-eu"),
-            Err(PlanError::NotInventory("edge-eu".to_owned()))
+            Err(PlanError::NoFaultPoint("edge-eu".to_owned()))
         );
         assert_eq!(
             at(kill, "edge-eu"),
@@ -276,6 +267,16 @@ mod tests {
                 to: "inventory-ap".to_owned()
             }),
             "us leads"
+        );
+    }
+
+    #[test]
+    fn a_peer_leaves_a_single_link_in_both_directions() {
+        let us = names(&["inventory-us"]);
+        let snapshot = snapshot().between(&us, &names(&["inventory-ap"]));
+        assert_eq!(
+            links_of(&us, true, &snapshot).unwrap(),
+            ["inventory-us>inventory-ap", "inventory-ap>inventory-us"]
         );
     }
 

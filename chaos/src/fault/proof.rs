@@ -1,8 +1,9 @@
 //! Verifies that a fault took effect: it checks the state of processes, connects over links, and
 //! makes nodes write a log entry. It also compares with the state before the fault.
 
-mod bandwidth;
+mod disk;
 mod site;
+mod traffic;
 
 use std::{collections::BTreeMap, fs, time::Duration};
 
@@ -13,7 +14,7 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    admin::{decided_without, gauge},
+    admin::decided_without,
     injector::Injector,
     plan::{Action, LinkCondition},
     probe::{ProbeResult, probe},
@@ -45,9 +46,6 @@ const EFFECT_WITHIN: Duration = Duration::from_secs(15);
 const SLOW_POLL: Duration = Duration::from_millis(100);
 const FAST_POLL: Duration = Duration::from_millis(5);
 
-/// Tolerance for a clock offset, because the two clocks are read one after the other.
-const CLOCK_TOLERANCE_MS: f64 = 500.0;
-
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[serde(rename_all = "snake_case", tag = "proof", content = "reason")]
 pub enum Proof {
@@ -55,11 +53,17 @@ pub enum Proof {
     Verified(String),
     /// No effect was seen, so the run proves nothing.
     NotObserved(String),
+    /// The fault had this effect, and the shop did not react as it must.
+    Mishandled(String),
 }
 
 impl Proof {
-    pub fn is_verified(&self) -> bool {
-        matches!(self, Self::Verified(_))
+    /// `None` if no effect was seen.
+    pub fn effect(&self) -> Option<&str> {
+        match self {
+            Self::Verified(effect) | Self::Mishandled(effect) => Some(effect),
+            Self::NotObserved(_) => None,
+        }
     }
 }
 
@@ -156,10 +160,7 @@ pub(super) async fn prove(
     before: &Baseline,
 ) -> anyhow::Result<Proof> {
     match action {
-        Action::Commands { processes, fault } => {
-            let at = (injector.site()?, injector.admin());
-            Ok(site::verify(at, id, *fault, processes).await)
-        }
+        Action::Commands(script) => site::verify(injector, id, script).await,
         Action::Links(conditions) => links(injector, conditions, before).await,
         Action::Transfer { to } => transferred(injector, to, before).await,
         Action::Restart { processes } => {
@@ -176,7 +177,7 @@ pub(super) async fn prove(
                 .iter()
                 .filter_map(|name| topology.process(name))
                 .collect();
-            check_processes(injector, &targets, *fault, before).await
+            check_processes(injector, id, &targets, *fault, before).await
         }
     }
 }
@@ -191,6 +192,7 @@ fn all(names: &[String], is_so: impl Fn(&String) -> bool, what: &str) -> Proof {
 
 async fn check_processes(
     injector: &Injector,
+    id: &str,
     targets: &[&Process],
     fault: ProcessFault,
     before: &Baseline,
@@ -198,30 +200,45 @@ async fn check_processes(
     let mut seen = Vec::new();
     for process in targets {
         let observation = match fault {
-            ProcessFault::Down | ProcessFault::Stopped => is_gone(process, before).await,
+            ProcessFault::Clock { .. }
+            | ProcessFault::DiskFull
+            | ProcessFault::SyncFails
+            | ProcessFault::SlowDisk { .. } => {
+                return disk::was_hit(injector, id, targets, fault).await;
+            }
+            ProcessFault::Corrupt(_) => return disk::refuses_damage(injector, id, process).await,
+            ProcessFault::Down | ProcessFault::Stopped | ProcessFault::PowerCut => {
+                is_gone(process, before).await
+            }
+            ProcessFault::Demoted => has_no_vote(injector, process).await?,
+            // Another fault keeps it down.
+            _ if before.pid(&process.name).is_none() => continue,
             ProcessFault::Paused => is_paused(process).await,
             ProcessFault::Slow { .. } => is_slow(process.pid).await,
             ProcessFault::SlowStart { .. } => {
                 starts_slowly(injector, &process.name, before).await?
             }
-            ProcessFault::Clock { offset_ms } => is_ahead(process, offset_ms).await,
-            ProcessFault::DiskFull | ProcessFault::SyncFails => {
-                cannot_write(injector, &process.name, before).await?
-            }
-            ProcessFault::Demoted => has_no_vote(injector, process).await?,
         };
         match observation {
             Ok(what) => seen.push(format!("{}: {what}", process.name)),
             Err(why) => return Ok(Proof::NotObserved(format!("{}: {why}", process.name))),
         }
     }
-    Ok(Proof::Verified(seen.join("; ")))
+    if fault == ProcessFault::PowerCut {
+        seen.extend(disk::effects(injector, id).await?);
+    }
+    Ok(match seen.is_empty() {
+        true => Proof::NotObserved("none of the processes runs".to_owned()),
+        false => Proof::Verified(seen.join("; ")),
+    })
 }
 
 type Observation = Result<String, String>;
 
 async fn is_gone(process: &Process, before: &Baseline) -> Observation {
-    let was = before.pid(&process.name).ok_or("it did not run before")?;
+    let Some(was) = before.pid(&process.name).or(process.pid) else {
+        return Ok("it stays down".to_owned());
+    };
     if deploy_api::started(was).is_some() {
         return Err(format!("process {was} still runs"));
     }
@@ -313,50 +330,6 @@ async fn starts_slowly(
     Ok(Err("it did not start again".to_owned()))
 }
 
-async fn is_ahead(process: &Process, offset_ms: i64) -> Observation {
-    let admin = process.admin.as_ref().ok_or("it has no admin port")?;
-    let began = Instant::now();
-    let mut last = String::new();
-    while began.elapsed() < EFFECT_WITHIN {
-        match gauge(admin, "inventory_clock_ahead_ms").await {
-            Ok(ahead) if (ahead - offset_ms as f64).abs() < CLOCK_TOLERANCE_MS => {
-                return Ok(format!("its clock is {ahead} ms ahead"));
-            }
-            Ok(ahead) => last = format!("its clock is {ahead} ms ahead"),
-            Err(error) => last = format!("{error:#}"),
-        }
-        sleep(SLOW_POLL).await;
-    }
-    Err(last)
-}
-
-/// Every node must write each entry of the log. A node whose disk fails must stop.
-async fn cannot_write(
-    injector: &Injector,
-    name: &str,
-    before: &Baseline,
-) -> anyhow::Result<Observation> {
-    let began = Instant::now();
-    while began.elapsed() < EFFECT_WITHIN {
-        let topology = injector.topology().await?;
-        if topology
-            .process(name)
-            .is_some_and(|process| process.pid.is_none())
-        {
-            return Ok(Ok(format!(
-                "process {:?} could not write, and ended",
-                before.pid(name)
-            )));
-        }
-        if let Ok(view) = injector.admin().view().await {
-            // This adds an entry to the log. If the node leads, it cannot write it.
-            let _ = injector.admin().compute_hashes(&view).await;
-        }
-        sleep(SLOW_POLL).await;
-    }
-    Ok(Err("it can still write".to_owned()))
-}
-
 async fn has_no_vote(injector: &Injector, process: &Process) -> anyhow::Result<Observation> {
     let began = Instant::now();
     let mut last = String::new();
@@ -415,9 +388,15 @@ async fn links(
 ) -> anyhow::Result<Proof> {
     if conditions
         .iter()
-        .any(|of| bandwidth::is_limited(&of.condition))
+        .any(|of| traffic::is_limited(&of.condition))
     {
-        return bandwidth::verify(injector, conditions).await;
+        return traffic::verify_limit(injector, conditions).await;
+    }
+    if conditions
+        .iter()
+        .any(|of| of.condition.forward.loss_percent > 0)
+    {
+        return traffic::verify_loss(injector, conditions).await;
     }
     if before.answered.is_empty() {
         return Ok(Proof::NotObserved(

@@ -16,6 +16,8 @@ pub struct Snapshot {
     pub primary: Option<String>,
     /// The voters of the inventory. All its nodes, if the voters are unknown.
     pub voters: BTreeSet<String>,
+    /// The targets of the active faults.
+    pub faulty: BTreeSet<String>,
 }
 
 impl Snapshot {
@@ -42,6 +44,7 @@ impl Snapshot {
             term: term.unwrap_or_default(),
             primary: None,
             voters: BTreeSet::new(),
+            faulty: BTreeSet::new(),
         };
         known.voters = known
             .of_kind(ProcessKind::Inventory)
@@ -67,6 +70,15 @@ impl Snapshot {
         self
     }
 
+    /// Keeps only the links that have one end in each list.
+    #[must_use]
+    pub(super) fn between(mut self, one: &[String], other: &[String]) -> Self {
+        self.links.retain(|Link { from, to, .. }| {
+            one.contains(from) && other.contains(to) || one.contains(to) && other.contains(from)
+        });
+        self
+    }
+
     pub fn process(&self, name: &str) -> Option<&Process> {
         self.processes.iter().find(|process| process.name == name)
     }
@@ -75,7 +87,7 @@ impl Snapshot {
         self.process(name).map(|process| process.region.as_str())
     }
 
-    pub(super) fn of_kind(&self, kind: ProcessKind) -> impl Iterator<Item = &str> {
+    pub(crate) fn of_kind(&self, kind: ProcessKind) -> impl Iterator<Item = &str> {
         self.processes
             .iter()
             .filter(move |process| process.kind == kind)
@@ -91,7 +103,7 @@ impl Snapshot {
     }
 
     /// Regions in the order of the topology.
-    pub(super) fn regions(&self) -> Vec<&str> {
+    pub(crate) fn regions(&self) -> Vec<&str> {
         let mut regions: Vec<&str> = Vec::new();
         for process in &self.processes {
             if process.region != NO_REGION && !regions.contains(&process.region.as_str()) {
@@ -103,7 +115,7 @@ impl Snapshot {
 }
 
 #[cfg(test)]
-pub(super) mod tests {
+pub(crate) mod tests {
     use super::*;
 
     fn process(name: &str, kind: ProcessKind, region: &str) -> Process {
@@ -136,7 +148,7 @@ pub(super) mod tests {
     }
 
     /// Three regions, with the leader in the second.
-    pub(in crate::fault) fn snapshot() -> Snapshot {
+    pub(crate) fn snapshot() -> Snapshot {
         with_regions(&["eu", "us", "ap"])
     }
 

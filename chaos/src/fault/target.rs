@@ -34,6 +34,8 @@ pub enum Target {
     /// A process name from `cargo deploy status`.
     Process(String),
     Everything,
+    /// For a step that runs a command, and names no target.
+    Nothing,
 }
 
 #[derive(Debug, thiserror::Error, PartialEq, Eq)]
@@ -118,6 +120,7 @@ impl fmt::Display for Target {
             Self::Follower => f.write_str("follower"),
             Self::QuorumMinusOne => f.write_str("quorum-minus-one"),
             Self::Everything => f.write_str("everything"),
+            Self::Nothing => f.write_str("the shop"),
             Self::RegionOf(inner) => write!(f, "region-of({inner})"),
             Self::Random(inner) => write!(f, "random({inner})"),
             Self::Region(name) => write!(f, "region:{name}"),
@@ -134,10 +137,10 @@ impl fmt::Display for Target {
 }
 
 impl Target {
-    /// Returns the names of the current processes, sorted. There is at least one.
+    /// Returns the names of the current processes, sorted. Only `Nothing` has none.
     pub fn resolve(&self, snapshot: &Snapshot, seed: u64) -> Result<Vec<String>, TargetError> {
         let found: Vec<String> = self.find(snapshot, seed)?.into_iter().collect();
-        if found.is_empty() {
+        if found.is_empty() && *self != Self::Nothing {
             let available = snapshot
                 .processes
                 .iter()
@@ -203,6 +206,7 @@ impl Target {
                 .map(|_| name.clone())
                 .into_iter()
                 .collect(),
+            Self::Nothing => BTreeSet::new(),
             Self::Everything => snapshot
                 .processes
                 .iter()

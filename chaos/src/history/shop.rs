@@ -48,6 +48,9 @@ pub struct Checkout {
     pub out: Out,
     pub order: Option<Uuid>,
     pub status: Option<u16>,
+    /// The shopper closed the connection on purpose, so the missing response is no failure.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub hung_up: bool,
     /// The attempts of one round are one wait of the shopper, also if their keys differ. `None`: each
     /// key is a round.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -92,6 +95,7 @@ impl Checkout {
             out,
             order,
             status,
+            hung_up: false,
             round: None,
             confirmed: None,
         }

@@ -88,12 +88,15 @@ pub(super) fn timeline(run: &Run, regions: &Regions) -> String {
         &axis,
         top,
     );
-    if !regions.primaries.is_empty() {
+    if !run.primaries.is_empty() {
         top += STRIP + GAP;
-        let primaries = regions.primaries.iter().map(|(from_ms, name)| Tenure {
-            from_ms: *from_ms,
-            holder: name.as_ref(),
-            text: name.clone().unwrap_or_else(|| "no primary".to_owned()),
+        let primaries = run.primaries.iter().map(|of| Tenure {
+            from_ms: of.at_ms,
+            holder: of.primary.as_ref(),
+            text: of
+                .primary
+                .clone()
+                .unwrap_or_else(|| "no primary".to_owned()),
         });
         strip(
             &mut panels,
@@ -349,7 +352,9 @@ fn strip(svg: &mut String, title: &str, tenures: &[Tenure<'_>], axis: &Axis, top
         );
         let _ = write!(svg, "<title>{}</title></rect>", escape(text));
         // A letter needs about 7 units.
-        if width > text.len() as f64 * 7.0 {
+        let short = holder.and_then(|name| name.rsplit('-').next());
+        let mut labels = [Some(text.as_str()), short].into_iter().flatten();
+        if let Some(text) = labels.find(|text| width > 6.0 + text.len() as f64 * 7.0) {
             let _ = write!(
                 svg,
                 "<text class=\"leader-name\" x=\"{:.1}\" y=\"{:.1}\">{}</text>",

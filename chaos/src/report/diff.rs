@@ -6,8 +6,7 @@ use serde::Serialize;
 use toml::Table;
 
 use super::{
-    figure::Figure,
-    headlines::{RTO, headlines, phases},
+    headlines::{headlines, phases},
     story::word,
 };
 use crate::{
@@ -21,7 +20,7 @@ pub struct Change {
     pub what: String,
     pub before: String,
     pub after: String,
-    /// True if a check or the verdict no longer passes or has begun to fail, and for a longer RTO.
+    /// True if a check or the verdict no longer passes or has begun to fail, and for a slower recovery.
     pub is_worse: bool,
 }
 
@@ -93,9 +92,9 @@ pub fn diff(before: &Run, after: &Run) -> Vec<Change> {
     for (was, is) in headlines(before).into_iter().zip(headlines(after)) {
         compare(
             was.name.to_owned(),
-            was.value.with_unit(was.unit),
-            is.value.with_unit(is.unit),
-            was.name == RTO && was.value != Figure::NotApplicable && is.value > was.value,
+            was.shown(),
+            is.shown(),
+            is.is_worse_than(&was),
         );
     }
     for was in phases(before) {

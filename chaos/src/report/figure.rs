@@ -4,7 +4,7 @@ use std::fmt;
 
 use crate::{
     check::RECOVERED,
-    run::{Outage, Recovered, Run},
+    run::{Alarm, Fault, Outage, Recovered, Run, Task},
 };
 
 /// Ordered from good to bad, so the maximum of several figures is known only if all are.
@@ -31,12 +31,20 @@ impl Figure {
         matches!(self, Self::Known(_) | Self::AtLeast(_))
     }
 
+    /// Milliseconds are shown as seconds.
     pub(super) fn with_unit(self, unit: &str) -> String {
-        match self.has_number() {
-            true => format!("{self} {unit}"),
-            false => self.to_string(),
+        match self {
+            Self::Known(ms) if unit == MS => seconds(ms),
+            _ if self.has_number() => format!("{self} {unit}"),
+            _ => self.to_string(),
         }
     }
+}
+
+pub(super) const MS: &str = "ms";
+
+pub(super) fn seconds(ms: u64) -> String {
+    format!("{:.1} s", ms as f64 / 1e3)
 }
 
 impl From<Option<u64>> for Figure {
@@ -66,6 +74,10 @@ pub(crate) struct RecoveryTimes {
     pub(crate) normal_latency: Figure,
     pub(crate) backlog: Figure,
     pub(crate) in_sync: Figure,
+    pub(crate) alarm: Figure,
+    pub(crate) primary: Figure,
+    pub(crate) sign_in: Figure,
+    pub(crate) ship: Figure,
 }
 
 /// One entry for each fault.
@@ -92,9 +104,58 @@ pub(super) fn recovery_times(run: &Run) -> Vec<RecoveryTimes> {
             normal_latency: of.normal_latency_ms.into(),
             backlog: of.backlog_ms.into(),
             in_sync: of.in_sync_ms.into(),
+            alarm: match first_alarm(run, fault) {
+                Some(alarm) => Figure::Known(alarm.from_ms - fault.from_ms),
+                None => run
+                    .alarms
+                    .as_ref()
+                    .map_or(Figure::Unknown, |_| Figure::NotApplicable),
+            },
+            primary: primary(run, fault, not_seen),
+            sign_in: task(run, fault, Task::SignIn, not_seen),
+            ship: task(run, fault, Task::Ship, not_seen),
         }
     });
     times.collect()
+}
+
+/// A fault that has just healed can still cause something.
+const AFTEREFFECT_MS: u64 = 5_000;
+
+fn is_during(fault: &Fault, at_ms: u64) -> bool {
+    at_ms >= fault.from_ms && fault.to_ms.is_none_or(|to| at_ms <= to + AFTEREFFECT_MS)
+}
+
+pub(super) fn first_alarm<'a>(run: &'a Run, fault: &Fault) -> Option<&'a Alarm> {
+    let mut alarms = run.alarms.iter().flatten();
+    alarms.find(|alarm| is_during(fault, alarm.from_ms))
+}
+
+/// Until PostgreSQL had a primary again.
+fn primary(run: &Run, fault: &Fault, not_seen: Figure) -> Figure {
+    let Some((_, changes)) = run.primaries.split_first() else {
+        return Figure::Unknown;
+    };
+    let Some(loss) = changes.iter().position(|of| is_during(fault, of.at_ms)) else {
+        return Figure::NotApplicable;
+    };
+    let next = changes[loss..].iter().find(|of| of.primary.is_some());
+    next.map_or(not_seen, |of| Figure::Known(of.at_ms - fault.from_ms))
+}
+
+/// Until a task worked again. 0: it never stopped.
+fn task(run: &Run, fault: &Fault, task: Task, not_seen: Figure) -> Figure {
+    let trials = run.trials.iter().filter(|trial| {
+        let was_open =
+            trial.from_ms < fault.from_ms && trial.to_ms.is_none_or(|to| to > fault.from_ms);
+        trial.task == task && (was_open || is_during(fault, trial.from_ms))
+    });
+    let times = trials.map(|trial| match trial.to_ms {
+        Some(_) if trial.attempts == 1 => Figure::Known(0),
+        Some(to_ms) => Figure::Known(to_ms - fault.from_ms),
+        None => not_seen,
+    });
+    times.max().unwrap_or(Figure::Unknown)
 }
 
 /// The longest time of a phase over all faults.
@@ -116,4 +177,56 @@ pub(crate) fn rpo(run: &Run) -> Figure {
 pub(crate) fn longest_outage(run: &Run) -> Option<&Outage> {
     let outages = &run.recovery.as_ref()?.outages;
     outages.iter().max_by_key(|outage| outage.length_ms())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::run::{Primary, Trial};
+
+    #[test]
+    fn alarms_primaries_and_trials_count_for_the_fault_of_their_time() {
+        let fault = |from_ms| Fault {
+            from_ms,
+            to_ms: Some(from_ms + 10_000),
+            ..Fault::default()
+        };
+        let primary = |(at_ms, name): (u64, Option<&str>)| Primary {
+            at_ms,
+            primary: name.map(str::to_owned),
+        };
+        let trial = |(task, from_ms, to_ms, attempts)| Trial {
+            task,
+            from_ms,
+            to_ms,
+            attempts,
+        };
+        let alarm = |from_ms| Alarm {
+            from_ms,
+            ..Alarm::default()
+        };
+        let run = Run {
+            faults: vec![fault(1_000), fault(60_000)],
+            alarms: Some(vec![alarm(0), alarm(3_000), alarm(4_000)]),
+            primaries: [(0, Some("eu")), (2_000, None), (24_000, Some("us"))]
+                .map(primary)
+                .into(),
+            trials: [
+                (Task::SignIn, 1_100, Some(26_000), 13),
+                (Task::SignIn, 60_100, Some(60_900), 1),
+                (Task::Ship, 1_100, None, 40),
+            ]
+            .map(trial)
+            .into(),
+            ..Run::default()
+        };
+        let shown = recovery_times(&run)
+            .into_iter()
+            .map(|of| [of.alarm, of.primary, of.sign_in, of.ship].map(|time| time.with_unit(MS)));
+        let expected = [
+            ["2.0 s", "23.0 s", "25.0 s", "unknown"],
+            ["-", "-", "0.0 s", "unknown"],
+        ];
+        assert_eq!(Vec::from_iter(shown), expected);
+    }
 }

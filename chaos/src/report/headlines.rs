@@ -1,6 +1,6 @@
 //! The main numbers of a run.
 
-use super::figure::{Figure, longest_outage, rpo, worst};
+use super::figure::{Figure, MS, longest_outage, rpo, worst};
 use crate::run::{Outage, Run, Sample};
 
 /// Latency of checkouts in one phase of the run, as text. Without a successful one, it is unknown.
@@ -72,7 +72,34 @@ pub(super) struct Headline {
     pub(super) note: String,
 }
 
+impl Headline {
+    pub(super) fn shown(&self) -> String {
+        self.value.with_unit(self.unit)
+    }
+
+    /// A slower recovery is worse, and so is one that is no longer known.
+    pub(super) fn is_worse_than(&self, before: &Self) -> bool {
+        let tolerance_ms = match self.name {
+            RTO => 0,
+            SIGN_IN | SHIP | PRIMARY => POLL_MS,
+            _ => return false,
+        };
+        match (before.value, self.value) {
+            (Figure::Known(was), Figure::Known(is)) => is > was + tolerance_ms,
+            (was, is) => was != Figure::NotApplicable && is > was,
+        }
+    }
+}
+
 pub(super) const RTO: &str = "Recovery time (RTO)";
+pub(super) const RPO: &str = "Lost operations (RPO)";
+pub(super) const ALARM: &str = "First alarm";
+pub(super) const PRIMARY: &str = "PostgreSQL primary";
+pub(super) const SIGN_IN: &str = "Sign-in";
+pub(super) const SHIP: &str = "Shipping";
+
+/// The last three are polled, so smaller differences mean nothing.
+const POLL_MS: u64 = 2_000;
 
 pub(super) fn headlines(run: &Run) -> Vec<Headline> {
     let headline = |name, value, unit, note: &str| Headline {
@@ -82,8 +109,8 @@ pub(super) fn headlines(run: &Run) -> Vec<Headline> {
         note: note.to_owned(),
     };
     let of_leader = |name, value, note| match value {
-        Figure::NotApplicable => headline(name, value, "ms", "no fault caused an election"),
-        _ => headline(name, value, "ms", note),
+        Figure::NotApplicable => headline(name, value, MS, "no fault caused an election"),
+        _ => headline(name, value, MS, note),
     };
     let outage = longest_outage(run);
     let place = outage.map(|of| {
@@ -102,15 +129,10 @@ pub(super) fn headlines(run: &Run) -> Vec<Headline> {
         headline(
             RTO,
             worst(run, |times| times.rto),
-            "ms",
+            MS,
             "from the fault until checkouts work again",
         ),
-        headline(
-            "Lost operations (RPO)",
-            rpo(run),
-            "ops",
-            "acknowledged, but not in the stores",
-        ),
+        headline(RPO, rpo(run), "ops", "acknowledged, but not in the stores"),
         of_leader(
             "Time to detect",
             worst(run, |times| times.detected),
@@ -124,14 +146,38 @@ pub(super) fn headlines(run: &Run) -> Vec<Headline> {
         headline(
             "Longest without a checkout",
             outage.map(Outage::length_ms).into(),
-            "ms",
+            MS,
             &place.unwrap_or_default(),
         ),
         headline(
             "Error budget spent",
             budget,
             "%",
-            &format!("of {allowed_ppm} ppm allowed errors"),
+            &format!("{} % of the checkouts may fail", allowed_ppm as f64 / 1e4),
+        ),
+        headline(
+            ALARM,
+            worst(run, |times| times.alarm),
+            MS,
+            "until the shop listed a problem",
+        ),
+        headline(
+            PRIMARY,
+            worst(run, |times| times.primary),
+            MS,
+            "until there was one again",
+        ),
+        headline(
+            SIGN_IN,
+            worst(run, |times| times.sign_in),
+            MS,
+            "until shoppers could sign in",
+        ),
+        headline(
+            SHIP,
+            worst(run, |times| times.ship),
+            MS,
+            "until staff could ship",
         ),
     ]
 }

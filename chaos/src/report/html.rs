@@ -4,7 +4,7 @@ use askama::Template;
 
 use super::{
     chart, downtime,
-    figure::recovery_times,
+    figure::{MS, recovery_times, seconds},
     headlines::{Headline, Phase, headlines, phases},
     regions::Regions,
     story,
@@ -27,11 +27,21 @@ struct Page<'a> {
     phases: Vec<Phase>,
     checks: Vec<Row<'a>>,
     /// Each fault, with the times of its recovery.
-    recoveries: Vec<(String, [String; 6])>,
+    recoveries: Vec<(String, [String; 10])>,
     downtime_header: [&'static str; 6],
     downtime_rows: Vec<[String; 6]>,
     downtime_legend: &'static str,
     faults: &'a [Fault],
+}
+
+impl Page<'_> {
+    fn time(&self, ms: &u64) -> String {
+        seconds(*ms)
+    }
+
+    fn end(&self, ms: &Option<u64>) -> String {
+        ms.map_or("the end".to_owned(), seconds)
+    }
 }
 
 /// A row in the table of checks.
@@ -63,8 +73,12 @@ pub(crate) fn html_with(run: &Run, regions: &Regions) -> Result<String, askama::
             of.normal_latency,
             of.backlog,
             of.in_sync,
+            of.alarm,
+            of.primary,
+            of.sign_in,
+            of.ship,
         ];
-        times.map(|time| time.with_unit("ms"))
+        times.map(|time| time.with_unit(MS))
     });
     let kinds = chart::kinds(run)
         .into_iter()
@@ -169,13 +183,12 @@ mod tests {
         let page = html(&run).unwrap();
         let tight: String = page.split_whitespace().collect();
         assert!(
-            tight
-                .contains(">unknown</td><tdclass=\"n\">4321ms</td><tdclass=\"n\">1234ms</td></tr>"),
+            tight.contains(">unknown</td><tdclass=\"n\">4.3s</td><tdclass=\"n\">1.2s</td>"),
             "{page}"
         );
         assert!(
             page.contains("FAIL")
-                && page.contains("Violated: linearizable.")
+                && page.contains("Failed checks: linearizable.")
                 && page.contains("at the edges of eu,")
         );
         assert!(

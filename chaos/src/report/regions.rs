@@ -8,8 +8,6 @@ use crate::history::{Checkout, ShopLine};
 pub(crate) struct Regions {
     /// The attempts at checkouts, by the region of the edge, second and response.
     pub(super) responses: BTreeMap<String, BTreeMap<(u64, Response), u64>>,
-    /// PostgreSQL's primary from each millisecond on.
-    pub(super) primaries: Vec<(u64, Option<String>)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -42,13 +40,12 @@ impl Response {
 }
 
 impl Regions {
-    pub(crate) fn of(shop: &[ShopLine], primaries: Vec<(u64, Option<String>)>) -> Self {
-        let mut regions = Self {
-            primaries,
-            ..Self::default()
-        };
+    pub(crate) fn of(shop: &[ShopLine]) -> Self {
+        let mut regions = Self::default();
         for line in shop {
-            if let ShopLine::Checkout(checkout) = line {
+            if let ShopLine::Checkout(checkout) = line
+                && !checkout.hung_up
+            {
                 let second = checkout.ret.unwrap_or(checkout.call) / 1_000_000_000;
                 let region = regions
                     .responses
@@ -58,5 +55,25 @@ impl Regions {
             }
         }
         regions
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::history::Out;
+
+    #[test]
+    fn a_shopper_who_hangs_up_is_no_failure() {
+        let silent = Checkout::example("k", (0, None), Out::Unknown);
+        let left = Checkout {
+            hung_up: true,
+            ..silent.clone()
+        };
+        let regions = Regions::of(&[silent, left].map(ShopLine::Checkout));
+        assert_eq!(
+            regions.responses["eu"],
+            BTreeMap::from([((0, Response::Failed), 1)])
+        );
     }
 }

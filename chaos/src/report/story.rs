@@ -1,6 +1,6 @@
 //! Describes a run in a few sentences.
 
-use super::figure::{Figure, RecoveryTimes, recovery_times, rpo};
+use super::figure::{Figure, RecoveryTimes, recovery_times, rpo, seconds};
 use crate::{
     check::{Outcome, SAFETY},
     run::{Grade, Run},
@@ -25,7 +25,10 @@ pub fn verdict(run: &Run) -> String {
     match (run.grade(), &run.invalid) {
         (Grade::Pass, _) if run.waived.is_empty() => "Every check holds.".to_owned(),
         (Grade::Pass, _) => "Every check holds that is not waived.".to_owned(),
-        (Grade::Fail, _) => format!("Violated: {}.", list(failed.map(|of| of.check.as_str()))),
+        (Grade::Fail, _) => format!(
+            "Failed checks: {}.",
+            list(failed.map(|of| of.check.as_str()))
+        ),
         (Grade::Aborted, _) => format!(
             "Aborted{}: {}.",
             if run.faults.is_empty() {
@@ -47,10 +50,6 @@ pub fn verdict(run: &Run) -> String {
     }
 }
 
-fn seconds(ms: u64) -> String {
-    format!("{:.1} s", ms as f64 / 1e3)
-}
-
 /// One sentence for each fault, one about lost operations, and those about what was not judged.
 pub fn sentences(run: &Run) -> Vec<String> {
     let mut sentences = Vec::new();
@@ -59,11 +58,16 @@ pub fn sentences(run: &Run) -> Vec<String> {
         let until = fault.to_ms.map_or(" until the end".to_owned(), |to| {
             format!(" for {}", seconds(to.saturating_sub(fault.from_ms)))
         });
-        sentences.push(format!("{what}{until}. {}.", phases(&times)));
+        let source = if fault.is_outside {
+            ", not caused by the run"
+        } else {
+            ""
+        };
+        sentences.push(format!("{what}{until}{source}. {}.", phases(&times)));
     }
     if run.faults.is_empty() {
         sentences.push(format!(
-            "The run injected no faults in {}.",
+            "The run saw no fault in {}.",
             seconds(run.length_ms)
         ));
     }
@@ -77,6 +81,9 @@ pub fn sentences(run: &Run) -> Vec<String> {
         }
         _ => "Whether an acknowledged operation is lost is unknown.".to_owned(),
     });
+    if let (Grade::Fail, Some(why)) = (run.grade(), &run.aborted) {
+        sentences.push(format!("The run ended early: {why}."));
+    }
     let waived = run.waived.iter().map(|of| of.verdict.check.as_str());
     // An older `run.json` has only the checks that its experiment listed.
     let missing = SAFETY.into_iter().filter(|of| run.verdict(of).is_none());
@@ -103,6 +110,10 @@ fn phases(of: &RecoveryTimes) -> String {
         after("new leader", of.elected.known()),
         Some(checkouts),
         after("normal latency", of.normal_latency.known()),
+        after("first alarm", of.alarm.known()),
+        after("PostgreSQL had a primary again", of.primary.known()),
+        after("sign-in worked again", took(of.sign_in)),
+        after("shipping worked again", took(of.ship)),
         after("all orders recorded", took(of.backlog)),
         after("replicas in sync", took(of.in_sync)),
     ];

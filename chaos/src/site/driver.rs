@@ -1,6 +1,6 @@
 //! A driver is a set of shell commands that break a site. Pure.
 
-use std::{collections::BTreeMap, fmt};
+use std::collections::BTreeMap;
 
 use anyhow::{bail, ensure};
 use serde::{Deserialize, Serialize};
@@ -16,26 +16,23 @@ const KUBERNETES: &str = include_str!("../../drivers/kubernetes.toml");
 const NFTABLES: &str = include_str!("../../drivers/nftables.toml");
 const SYSTEMD: &str = include_str!("../../drivers/systemd.toml");
 
-/// The faults that a driver can have.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub enum SiteFault {
-    #[serde(rename = "process.kill")]
-    Kill,
-    #[serde(rename = "process.stop")]
-    Stop,
-    #[serde(rename = "process.pause")]
-    Pause,
-    #[serde(rename = "partition.isolate")]
-    Isolate,
+/// Names in the catalog of faults.
+pub(crate) const ISOLATE: &str = "partition.isolate";
+pub(super) const ENDING: [&str; 2] = ["process.kill", "process.stop"];
+pub(crate) const SILENCING: [&str; 3] = [ENDING[0], ENDING[1], "process.pause"];
+pub(super) const COMMAND: &str = "command";
+
+/// The commands of one fault, with its targets.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Script {
+    pub(crate) fault: String,
+    pub(crate) processes: Vec<String>,
+    pub(crate) commands: Commands,
+    /// The parameters of the fault.
+    pub(crate) vars: Vars,
 }
 
-impl fmt::Display for SiteFault {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        self.serialize(f)
-    }
-}
-
-#[derive(Debug, Deserialize)]
+#[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Driver {
     /// Those of a process replace them.
@@ -47,11 +44,12 @@ pub(super) struct Driver {
     pub(super) addresses: Option<String>,
     /// Without it, a run measures neither memory nor sockets.
     pub(super) usage: Option<UsageCommands>,
+    /// By their names in the catalog.
     #[serde(default)]
-    pub(super) faults: BTreeMap<SiteFault, Commands>,
+    pub(super) faults: BTreeMap<String, Commands>,
 }
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub(crate) struct Commands {
     /// Starts the shell that runs the other three, and heals when the lease expires.
@@ -84,7 +82,8 @@ fn merge(into: &mut Table, changes: Table) {
 }
 
 impl Driver {
-    /// `own` is the section `[driver]`. Its values replace those of the built-in driver that it names.
+    /// `own` is the section `[driver]`. Its values replace those of the built-in driver that it names. A
+    /// `shell` at the top is that of all commands without their own.
     pub(super) fn of(mut own: Table) -> anyhow::Result<Self> {
         let builtin: &[&str] = match own.remove("builtin").as_ref().map(Value::as_str) {
             None => &[],
@@ -98,6 +97,20 @@ impl Driver {
             merge(&mut all, text.parse()?);
         }
         merge(&mut all, own);
+        if let Some(shell) = all.remove("shell") {
+            let with_shell = all
+                .iter_mut()
+                .filter_map(|(name, part)| Some((name, part.as_table_mut()?)));
+            let parts = with_shell.flat_map(|(name, part)| match name.as_str() {
+                "usage" => vec![part],
+                "faults" => part
+                    .iter_mut()
+                    .filter_map(|(_, of)| of.as_table_mut())
+                    .collect(),
+                _ => Vec::new(),
+            });
+            parts.for_each(|part| _ = part.entry("shell").or_insert_with(|| shell.clone()));
+        }
         let driver: Self = all.try_into()?;
         check_vars(&driver.vars)?;
         Ok(driver)

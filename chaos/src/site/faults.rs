@@ -1,4 +1,4 @@
-//! Injects and heals the faults of a site, with a guard for each instance of each target.
+//! Injects and heals faults that consist of commands, with a guard for each instance of each target.
 
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -16,7 +16,7 @@ use tokio::time::sleep;
 use uuid::Uuid;
 
 use super::{
-    driver::{Commands, Driver, SiteFault},
+    driver::{COMMAND, Commands, Driver, ENDING, ISOLATE, Script},
     guard::{Guard, LIMIT, Record},
 };
 use crate::{
@@ -55,6 +55,15 @@ impl Faults {
         }
     }
 
+    /// For the commands of steps alone.
+    pub(crate) fn without_driver(folder: PathBuf) -> Self {
+        Self::new(Driver::default(), BTreeMap::new(), folder)
+    }
+
+    pub(crate) fn names(&self) -> impl Iterator<Item = &str> {
+        self.driver.faults.keys().map(String::as_str)
+    }
+
     pub(crate) fn folder(&self) -> &Path {
         &self.folder
     }
@@ -87,23 +96,21 @@ impl Faults {
     /// The processes that a fault has ended.
     pub(super) fn down(&self) -> BTreeSet<String> {
         let records = self.records().into_iter().map(|(_, record)| record);
-        let down = records.filter(|of| matches!(of.fault, SiteFault::Kill | SiteFault::Stop));
+        let down = records.filter(|of| ENDING.contains(&of.fault.as_str()));
         down.map(|record| record.process).collect()
     }
 
-    /// Fails if the driver lacks the fault. `None` stands for one that no driver has.
-    pub(crate) fn find(&self, fault: Option<SiteFault>) -> anyhow::Result<(SiteFault, &Commands)> {
+    /// Fails if the driver lacks the fault, or if one of the processes cannot get it now.
+    pub(crate) fn find(&self, fault: &str, processes: &[String]) -> anyhow::Result<&Commands> {
         let faults = &self.driver.faults;
         ensure!(!faults.is_empty(), "the site file has no [driver]");
-        let found = fault.and_then(|fault| Some((fault, faults.get(&fault)?)));
-        found.with_context(|| {
-            let names = Vec::from_iter(faults.keys().map(SiteFault::to_string));
+        let commands = faults.get(fault).with_context(|| {
+            let names = Vec::from_iter(self.names());
             format!("the site's driver has only {}", names.join(", "))
-        })
-    }
-
-    /// Fails unless all of them can get a fault now.
-    pub(crate) fn check_targets(&self, processes: &[String]) -> anyhow::Result<()> {
+        })?;
+        // Healing one of two such faults would end the other.
+        let collides =
+            |other: &str| other == fault || [other, fault].iter().all(|of| ENDING.contains(of));
         let records = self.records();
         for process in processes {
             ensure!(
@@ -111,12 +118,14 @@ impl Faults {
                 "{process} has no region in the site file, so it is no target of faults"
             );
             ensure!(
-                records.iter().all(|(_, of)| of.process != *process),
-                "{process} already has a fault; `{} heal` ends it",
+                records
+                    .iter()
+                    .all(|(_, of)| of.process != *process || !collides(&of.fault)),
+                "{process} already has a fault of this kind; `{} heal` ends it",
                 crate::command_name()
             );
         }
-        Ok(())
+        Ok(commands)
     }
 
     fn vars(&self, process: &str) -> Vars {
@@ -190,20 +199,29 @@ impl Faults {
     pub(crate) async fn prepare(
         &self,
         id: &str,
-        (fault, processes): (SiteFault, &[String]),
+        script: &Script,
         lease: Duration,
     ) -> anyhow::Result<()> {
-        let (_, commands) = self.find(Some(fault))?;
-        let instances = self.instances(processes).await?;
-        let inside = match fault {
-            SiteFault::Isolate => self.addresses(processes).await?,
-            SiteFault::Kill | SiteFault::Stop | SiteFault::Pause => String::new(),
+        let Script {
+            fault,
+            processes,
+            commands,
+            ..
+        } = script;
+        let inside = match fault.as_str() {
+            ISOLATE => self.addresses(processes).await?,
+            _ => String::new(),
         };
-        self.check_targets(processes)?;
+        let mut instances = vec![(COMMAND.to_owned(), String::new())];
+        if fault != COMMAND {
+            instances = self.instances(processes).await?;
+            self.find(fault, processes)?;
+        }
         let created = fs::create_dir_all(&self.folder);
         created.with_context(|| format!("cannot create {}", self.folder.display()))?;
         for (process, instance) in instances {
             let mut vars = self.vars(&process);
+            vars.extend(script.vars.clone());
             vars.insert("INSTANCE".to_owned(), instance);
             vars.insert("TARGETS".to_owned(), processes.join(" "));
             vars.insert("INSIDE".to_owned(), inside.clone());
@@ -211,7 +229,7 @@ impl Faults {
             let path = self.folder.join(name);
             let record = Record {
                 process,
-                fault,
+                fault: fault.clone(),
                 commands: commands.clone(),
                 vars,
                 lease,
@@ -305,9 +323,18 @@ heal = 'test ! -e "$FOLDER/stuck" || { echo it is stuck; exit 1; }; rm -f "$FOLD
         ["one", "two"].iter().filter(exists).count()
     }
 
+    fn kill(faults: &Faults) -> anyhow::Result<Script> {
+        let processes = vec!["a".to_owned()];
+        Ok(Script {
+            fault: ENDING[0].to_owned(),
+            commands: faults.find(ENDING[0], &processes)?.clone(),
+            processes,
+            vars: Vars::new(),
+        })
+    }
+
     async fn inject(faults: &Faults, lease: Duration) -> anyhow::Result<()> {
-        let what = (SiteFault::Kill, &["a".to_owned()][..]);
-        faults.prepare("id", what, lease).await?;
+        faults.prepare("id", &kill(faults)?, lease).await?;
         faults.begin("id", lease / 3).await
     }
 
@@ -328,7 +355,7 @@ heal = 'test ! -e "$FOLDER/stuck" || { echo it is stuck; exit 1; }; rm -f "$FOLD
         assert_eq!(faults.verify("id").await.unwrap(), 2);
         assert!(faults.renew("id"));
         assert_eq!(broken(&folder), 2);
-        assert!(faults.check_targets(&["a".to_owned()]).is_err());
+        assert!(kill(&faults).is_err());
         drop(faults);
         until_healed(&open(&folder, DRIVER)).await;
         assert_eq!(broken(&folder), 0);
@@ -338,9 +365,9 @@ heal = 'test ! -e "$FOLDER/stuck" || { echo it is stuck; exit 1; }; rm -f "$FOLD
     async fn a_fault_heals_when_its_program_hangs() {
         let folder = TempDir::new().unwrap();
         let faults = open(&folder, DRIVER);
-        let what = (SiteFault::Kill, &["a".to_owned()][..]);
+        let script = kill(&faults).unwrap();
         let lease = Duration::from_millis(100);
-        faults.prepare("id", what, lease).await.unwrap();
+        faults.prepare("id", &script, lease).await.unwrap();
         // On a busy machine, the lease expires before `begin` sees the fault.
         let _ = faults.begin("id", LONG).await;
         until_healed(&faults).await;

@@ -204,7 +204,6 @@ impl ProcessPart {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::site::SiteFault;
 
     const SMALLEST: &str = r#"
 name = "shop"
@@ -256,10 +255,10 @@ address = "127.0.0.1:7000"
                 format!("[driver]\nbuiltin = '{builtin}'\nfaults.'process.kill'.heal = 'own'");
             let file = File::parse(&format!("{SMALLEST}{own}")).unwrap();
             let faults = file.driver().unwrap().faults;
-            assert_eq!(faults[&SiteFault::Kill].heal, "own");
-            assert!(faults[&SiteFault::Kill].inject.contains("kill"));
-            assert!(faults[&SiteFault::Isolate].inject.contains("nft"));
-            assert!(faults.contains_key(&SiteFault::Pause));
+            assert_eq!(faults["process.kill"].heal, "own");
+            assert!(faults["process.kill"].inject.contains("kill"));
+            assert!(faults["partition.isolate"].inject.contains("nft"));
+            assert!(faults.contains_key("process.pause"));
         }
     }
 

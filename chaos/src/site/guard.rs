@@ -16,7 +16,7 @@ use rustix::process::{Pid, Signal, kill_process_group};
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
 
-use super::driver::{Commands, SiteFault};
+use super::driver::{COMMAND, Commands};
 use crate::shell::{MAX_OUTPUT_BYTES, Vars, exports, last_lines, seconds};
 
 const SCRIPT: &str = include_str!("guard.sh");
@@ -26,6 +26,9 @@ const WRAPPER: &str = r#"sh -c "$1"; grep -qx @healed "$2" && rm -f "$2" "$3""#;
 
 /// Timeout for the start of a shell, which may pull an image, and for `inject` and `heal`.
 pub(super) const LIMIT: Duration = Duration::from_secs(120);
+
+/// The same for the commands of a step, which may restore a backup.
+const STEP_LIMIT: Duration = Duration::from_secs(3_600);
 
 /// Timeout for `verify` to succeed.
 const VERIFY_LIMIT: Duration = Duration::from_secs(15);
@@ -39,10 +42,20 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Record {
     pub(super) process: String,
-    pub(super) fault: SiteFault,
+    pub(super) fault: String,
     pub(super) commands: Commands,
     pub(super) vars: Vars,
     pub(super) lease: Duration,
+}
+
+impl Record {
+    fn limit(&self) -> Duration {
+        if self.fault == COMMAND {
+            STEP_LIMIT
+        } else {
+            LIMIT
+        }
+    }
 }
 
 #[derive(Debug)]
@@ -70,7 +83,7 @@ impl Guard {
             ("VERIFY", verify.clone()),
             ("HEAL", heal.clone()),
             ("LEASE", seconds(record.lease)),
-            ("LIMIT", seconds(LIMIT)),
+            ("LIMIT", seconds(record.limit())),
             ("VERIFY_LIMIT", seconds(VERIFY_LIMIT)),
         ];
         vars.extend(own.map(|(name, value)| (format!("CHAOS_{name}"), value)));
@@ -170,7 +183,7 @@ impl Guard {
 
     pub(super) async fn inject(&self) -> anyhow::Result<()> {
         self.tell("inject");
-        match self.after(&[Some("ready")], LIMIT).await {
+        match self.after(&[Some("ready")], self.record.limit()).await {
             Some("injected" | "verified" | "unverified") => Ok(()),
             _ => Err(self.failure("`inject` failed")),
         }
@@ -220,7 +233,7 @@ impl Guard {
     async fn healed(&self) -> anyhow::Result<()> {
         let began = Instant::now();
         while !self.has_ended() {
-            if began.elapsed() > STEPS * LIMIT {
+            if began.elapsed() > STEPS * self.record.limit() {
                 bail!(self.failure("the shell does not end"));
             }
             sleep(POLL_INTERVAL).await;

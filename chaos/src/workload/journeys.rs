@@ -3,6 +3,7 @@
 
 mod shopper;
 mod staff;
+mod trials;
 
 use std::{fmt, time::Duration};
 
@@ -16,6 +17,7 @@ use tokio::{
     sync::Mutex,
     time::{Instant, sleep, timeout},
 };
+use uuid::Uuid;
 
 use super::{
     catalogue::Offer,
@@ -128,7 +130,7 @@ impl Journeys {
     pub async fn clean_up(topology: &Topology) {
         test_products::clean_up(topology).await;
         if let Err(error) = ApiKey::delete_all(topology).await {
-            eprintln!("The API key of a drill may work for another hour: {error:#}");
+            eprintln!("The API key of a drill may work for four more hours: {error:#}");
         }
     }
 
@@ -177,8 +179,8 @@ impl Journeys {
         let buy = if has_provider { "buy by card" } else { "buy" };
         let orders = async {
             Ok([
-                customer.buy(&self.offer).await?,
-                customer.buy(&self.offer).await?,
+                customer.buy(&self.offer, 1).await?,
+                customer.buy(&self.offer, 1).await?,
             ])
         };
         let [unwanted, wanted] = step(passed, buy, orders).await?;
@@ -191,7 +193,7 @@ impl Journeys {
         let dashboard = Dashboard::new(&self.http, &admin.http, &self.key);
         let shipped = async {
             customer.until_shippable(wanted).await?;
-            dashboard.ship(wanted, &self.offer).await
+            dashboard.ship(wanted, &self.offer, Uuid::new_v4()).await
         };
         step(passed, "ship", shipped).await?;
         step(passed, "refund", dashboard.refund(wanted, &self.offer)).await?;

@@ -97,7 +97,7 @@ fn figures_without_measurements_are_unknown() {
     let page = report::html(&run).unwrap();
     assert_eq!(
         page.matches("class=\"value\">unknown<").count(),
-        6,
+        10,
         "{page}"
     );
     for claim in ["0.0 ms", "never", "did not recover", "was not lost"] {
@@ -140,7 +140,7 @@ fn a_recheck_judges_the_safety_that_an_earlier_run_left_out() {
     fs::write(run.path().join("shop.jsonl"), "").unwrap();
     let (code, printed) = report(&run, &["--recheck"]);
     assert_eq!(code, 4, "{printed}");
-    assert!(printed.contains("Violated: no oversell"), "{printed}");
+    assert!(printed.contains("Failed checks: no oversell"), "{printed}");
 }
 
 #[test]
@@ -163,6 +163,60 @@ fn a_new_failure_is_worse_whatever_was_before() {
         assert_eq!(code, 4, "{printed}");
     }
     assert_eq!(against(failed, json!({})).0, 0);
+}
+
+#[test]
+fn a_folder_of_runs_becomes_one_page() {
+    let quarter = tempfile::tempdir().unwrap();
+    let add = |name: &str, changes| {
+        fs::rename(folder(changes).keep(), quarter.path().join(name)).unwrap()
+    };
+    let signed_in =
+        |to_ms| json!([{"task": "sign_in", "from_ms": 8_000, "to_ms": to_ms, "attempts": 3}]);
+    add(
+        "september",
+        json!({"began_at": "2026-09-21T12:00:00Z", "trials": signed_in(12_000)}),
+    );
+    add(
+        "other",
+        json!({"name": "<cut>", "hypothesis": "us takes over", "versions": {"orders": "0.5.0"}}),
+    );
+    assert_eq!(report(&quarter, &[]).0, 0);
+
+    add(
+        "december",
+        json!({"trials": signed_in(19_000), "operator": "ops"}),
+    );
+    let (code, printed) = report(&quarter, &[]);
+    assert_eq!(code, 4, "{printed}");
+    let page = fs::read_to_string(quarter.path().join("summary.html")).unwrap();
+    for shown in [
+        "11.0 s, worse</td><td>4.0 s</td>",
+        "december/report.html",
+        "<td>ops</td><td>unknown</td>",
+        "Objective: us takes over.",
+        "orders 0.5.0",
+    ] {
+        assert!(page.contains(shown), "{shown}: {page}");
+    }
+    assert!(!page.contains("<cut>"), "{page}");
+}
+
+#[test]
+fn a_run_on_a_shop_that_is_down_tells_the_ci_server() {
+    let out = tempfile::tempdir().unwrap();
+    let mut command = Command::new(env!("CARGO_BIN_EXE_chaos"));
+    command
+        .args(["run", "leader-loss", "--topology"])
+        .arg(out.path().join("topology.json"));
+    let output = command.arg("--out").arg(out.path()).output().unwrap();
+    assert_eq!(output.status.code(), Some(3), "{output:?}");
+    let run = fs::read_dir(out.path()).unwrap().next().unwrap().unwrap();
+    let xml = fs::read_to_string(run.path().join("junit.xml")).unwrap();
+    assert!(
+        xml.contains("errors=\"1\"") && xml.contains("does not run"),
+        "{xml}"
+    );
 }
 
 #[test]

@@ -1,4 +1,5 @@
-//! Verifies a fault of a site: with the driver's command, and by asking the inventory nodes that it hit.
+//! Verifies a fault that consists of commands: with its own `verify`, and by asking the inventory nodes
+//! that it hit.
 
 use std::time::Duration;
 
@@ -7,49 +8,46 @@ use futures_util::future::join_all;
 use inventory_api::{AdminClient, ClusterView};
 use tokio::time::{Instant, sleep, timeout};
 
-use super::{EFFECT_WITHIN, Observation, Proof, SLOW_POLL};
-use crate::site::{Site, SiteFault};
+use super::{super::injector::Injector, EFFECT_WITHIN, Observation, Proof, SLOW_POLL};
+use crate::site::{ISOLATE, SILENCING, Script};
 
 /// A connected node responds, and applies a committed entry, within this time.
 const NODE_TIMEOUT: Duration = Duration::from_secs(1);
 
 pub(super) async fn verify(
-    (site, admin): (&Site, &AdminClient),
+    injector: &Injector,
     id: &str,
-    fault: SiteFault,
-    targets: &[String],
-) -> Proof {
-    let mut seen = match site.faults.verify(id).await {
+    script: &Script,
+) -> anyhow::Result<Proof> {
+    let mut seen = match injector.scripts().verify(id).await {
         Ok(1) => vec!["`verify` succeeded".to_owned()],
         Ok(instances) => vec![format!("`verify` succeeded at {instances} instances")],
-        Err(error) => return Proof::NotObserved(format!("{error:#}")),
+        Err(error) => return Ok(Proof::NotObserved(format!("{error:#}"))),
     };
-    let processes = site.topology().processes.into_iter();
+    let admin = injector.admin();
+    let processes = injector.topology().await?.processes.into_iter();
     let (hit, others): (Vec<Process>, Vec<Process>) = processes
         .filter(|process| process.kind == ProcessKind::Inventory)
-        .partition(|node| targets.contains(&node.name));
-    if fault == SiteFault::Isolate && others.is_empty() {
-        return Proof::Verified(seen.join("; "));
-    }
-    for node in hit {
+        .partition(|node| script.processes.contains(&node.name));
+    let is_isolation = script.fault == ISOLATE && !others.is_empty();
+    let is_visible = is_isolation || SILENCING.contains(&script.fault.as_str());
+    for node in hit.iter().filter(|_| is_visible) {
         let began = Instant::now();
         loop {
-            let observation = match fault {
-                SiteFault::Isolate => is_cut_off(admin, &node, &others).await,
-                SiteFault::Kill | SiteFault::Stop | SiteFault::Pause => {
-                    is_silent(admin, &node).await
-                }
+            let observation = match is_isolation {
+                true => is_cut_off(admin, node, &others).await,
+                false => is_silent(admin, node).await,
             };
             match observation {
                 Ok(what) => break seen.push(format!("{} {what}", node.name)),
                 Err(why) if began.elapsed() > EFFECT_WITHIN => {
-                    return Proof::NotObserved(format!("{} {why}", node.name));
+                    return Ok(Proof::NotObserved(format!("{} {why}", node.name)));
                 }
                 Err(_) => sleep(SLOW_POLL).await,
             }
         }
     }
-    Proof::Verified(seen.join("; "))
+    Ok(Proof::Verified(seen.join("; ")))
 }
 
 async fn view(admin: &AdminClient, node: &Process) -> Option<ClusterView> {

@@ -71,8 +71,8 @@ impl<'a> Customer<'a> {
             .context("the response has no session")
     }
 
-    pub(super) async fn buy(&mut self, offer: &Offer) -> anyhow::Result<OrderId> {
-        let line = json!({"sku": offer.sku, "quantity": 1});
+    pub(super) async fn buy(&mut self, offer: &Offer, units: u32) -> anyhow::Result<OrderId> {
+        let line = json!({"sku": offer.sku, "quantity": units});
         let cart: Cart = self.post(paths::CART_ADD, &line).await?.json().await?;
         let mut order = json!({"delivery_address": destination::address()});
         let quote: CheckoutQuote = self.post(paths::QUOTE, &order).await?.json().await?;

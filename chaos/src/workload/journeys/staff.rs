@@ -66,10 +66,10 @@ async fn execute(
 }
 
 impl ApiKey {
-    /// Makes it work for an hour.
+    /// Makes it work for longer than any run.
     pub(super) async fn save(&self, topology: &Topology) -> anyhow::Result<()> {
         let save = sqlx::query(
-            "insert into api_key (id, hash, name, permissions, expires_at) values ($1, sha256($2), $3, $4, now() + interval '1 hour')
+            "insert into api_key (id, hash, name, permissions, expires_at) values ($1, sha256($2), $3, $4, now() + interval '4 hours')
              on conflict (id) do update set expires_at = excluded.expires_at",
         );
         let save = save.bind(self.id).bind(self.secret.as_bytes());
@@ -107,20 +107,31 @@ impl<'a> Dashboard<'a> {
         request.bearer_auth(&self.key.secret)
     }
 
-    async fn command(&self, path: &str, order: OrderId, body: &Value) -> anyhow::Result<()> {
+    async fn command(
+        &self,
+        path: &str,
+        order: OrderId,
+        key: Uuid,
+        body: &Value,
+    ) -> anyhow::Result<()> {
         let request = self.request(Method::POST, &path.replace("{id}", &order.to_string()));
-        let request = request.header("idempotency-key", Uuid::new_v4().to_string());
+        let request = request.header("idempotency-key", key.to_string());
         send(request.json(body)).await.map(drop)
     }
 
-    pub(super) async fn ship(&self, order: OrderId, offer: &Offer) -> anyhow::Result<()> {
+    pub(super) async fn ship(
+        &self,
+        order: OrderId,
+        offer: &Offer,
+        key: Uuid,
+    ) -> anyhow::Result<()> {
         let parcel = json!({"carrier": "DHL", "lines": [{"sku": offer.sku, "quantity": 1}]});
-        self.command(SHIP, order, &parcel).await
+        self.command(SHIP, order, key, &parcel).await
     }
 
     pub(super) async fn refund(&self, order: OrderId, offer: &Offer) -> anyhow::Result<()> {
         let refund = json!({"goods": "restock", "lines": [{"sku": offer.sku, "quantity": 1}]});
-        self.command(REFUND, order, &refund).await
+        self.command(REFUND, order, Uuid::new_v4(), &refund).await
     }
 
     /// Waits until the catalog has finished with the current file.

@@ -103,7 +103,9 @@ impl Visitor<'_> {
                     ticket = place;
                 }
                 (answer, _) => {
-                    self.record_attempt(confirmation, &Exchange { call, ..exchange }, &answer)
+                    let hung_up = patience.is_some() && exchange.response.is_none();
+                    let exchange = Exchange { call, ..exchange };
+                    self.record_attempt(confirmation, &exchange, &answer, hung_up)
                         .await;
                     return answer;
                 }
@@ -127,6 +129,7 @@ impl Visitor<'_> {
             out: Out::Fail,
             order: None,
             status: None,
+            hung_up: false,
             round: Some(self.round),
             confirmed: None,
         }
@@ -143,6 +146,7 @@ impl Visitor<'_> {
         confirmation: &Confirmation,
         exchange: &Exchange,
         answer: &Answer,
+        hung_up: bool,
     ) {
         let status = exchange.status();
         let (heard, out) = match answer {
@@ -182,6 +186,7 @@ impl Visitor<'_> {
             out,
             order,
             status,
+            hung_up,
             confirmed: Some(Box::new(confirmed)),
             ..self.unsent(exchange.call)
         };

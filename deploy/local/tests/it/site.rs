@@ -9,7 +9,7 @@ use tokio::task::spawn_blocking;
 
 use crate::running::{Running, program, text};
 
-const DRIVER: &str = r#"
+pub(crate) const DRIVER: &str = r#"
 [driver.faults."process.kill"]
 inject = '"$DEPLOY" kill "$NAME" --name "$SHOP"'
 verify = 'test ! -e "/proc/$PID"'

@@ -34,7 +34,7 @@ async fn start() -> Running {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_fault_takes_effect_and_heals() {
     let running = start().await;
-    let faults: [Row; 20] = [
+    let faults: [Row; 31] = [
         ("process.kill", "redis", &[]),
         ("process.stop", "leader", &[]),
         ("process.pause", "postgres", &[]),
@@ -53,6 +53,17 @@ async fn every_fault_takes_effect_and_heals() {
         ("clock.skew", "random(follower)", &["offset=-2m"]),
         ("disk.full", "random(follower)", &[]),
         ("disk.sync-fails", "leader", &[]),
+        ("link.loss", "leader", &["loss_percent=30"]),
+        ("clock.skew", "orders", &["offset=20m"]),
+        ("clock.skew", "postgres", &["offset=-2m"]),
+        ("clock.skew", "redis", &["offset=2m"]),
+        ("disk.slow", "leader", &["latency=300ms"]),
+        ("disk.slow", "postgres", &["latency=300ms"]),
+        ("disk.full", "postgres", &[]),
+        ("disk.power-cut", "everything", &[]),
+        ("disk.corrupt", "leader", &["damage=flip"]),
+        ("disk.corrupt", "random(follower)", &["damage=cut"]),
+        ("disk.corrupt", "leader", &["damage=delete"]),
         ("member.demote", "leader", &[]),
         ("leader.transfer", "random(follower)", &[]),
     ];
@@ -280,9 +291,14 @@ fn refusals(running: &Running) {
             "500ms, 10s, 5m or 1h",
         ),
         (
-            &["inject", "disk.full", "--target", "redis"],
+            &["inject", "disk.full", "--target", "edge"],
             1,
-            "is not an inventory node",
+            "cannot have this fault",
+        ),
+        (
+            &["inject", "disk.corrupt", "--target", "follower"],
+            1,
+            "only one of 3 or more inventory nodes",
         ),
         (
             &["inject", "partition.ring", "--target", "leader"],

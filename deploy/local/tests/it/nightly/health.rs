@@ -39,15 +39,20 @@ const FAULTS: &[&str] = &[
     "link.refuse --target payments",
     "disk.full --target follower",
     "disk.sync-fails --target follower",
+    "disk.slow --target inventory --set latency=60s",
+    "disk.power-cut --target inventory",
+    "disk.corrupt --target leader",
+    "link.loss --target inventory --set loss_percent=90",
     "clock.skew --target inventory --set offset=-3600s",
     "member.demote --target leader",
 ];
 
-/// The first two end by themselves, and the third needs five regions.
-const LEFT_OUT: [&str; 3] = [
+/// The first two end by themselves, the third needs five regions, and the last an experiment.
+const LEFT_OUT: [&str; 4] = [
     "process.rolling-restart",
     "leader.transfer",
     "partition.ring",
+    "command",
 ];
 
 /// A checkout that takes longer has failed.

@@ -128,5 +128,5 @@ async fn a_site_passes_the_loss_of_a_region_and_fails_a_deleted_order() {
     .await
     .unwrap();
     assert_eq!(failed.code(), Some(4), "{printed}");
-    assert!(printed.contains("Violated: conservation"), "{printed}");
+    assert!(printed.contains("Failed checks: conservation"), "{printed}");
 }

@@ -74,7 +74,7 @@ async fn a_watch_passes_a_killed_leader_and_fails_a_deleted_order() {
     .await;
     assert_eq!(failed.status.code(), Some(4), "{}", text(&failed));
     assert!(
-        text(&failed).contains("FAIL: Violated: conservation"),
+        text(&failed).contains("FAIL: Failed checks: conservation"),
         "{}",
         text(&failed)
     );

@@ -1,4 +1,5 @@
-//! Verifies that a bandwidth limit delays traffic.
+//! Verifies that a bandwidth limit or a loss delays traffic. An idle link proves nothing, so both wait
+//! for some.
 
 use std::{collections::BTreeMap, num::NonZeroU64, time::Duration};
 
@@ -18,8 +19,29 @@ pub(super) fn is_limited(condition: &Condition) -> bool {
     condition.forward.bytes_per_s.is_some() || condition.backward.bytes_per_s.is_some()
 }
 
-/// An idle link proves nothing, so this waits for traffic.
-pub(super) async fn verify(
+pub(super) async fn verify_loss(
+    injector: &Injector,
+    conditions: &[LinkCondition],
+) -> anyhow::Result<Proof> {
+    let lost = async || {
+        let links = injector.links().await?.into_iter();
+        let hit = links.filter(|link| conditions.iter().any(|of| of.links.contains(&link.name)));
+        anyhow::Ok(hit.map(|link| link.lost).sum::<u64>())
+    };
+    let began = Instant::now();
+    let before = lost().await?;
+    while began.elapsed() < EFFECT_WITHIN {
+        sleep(SLOW_POLL).await;
+        if let count @ 1.. = lost().await?.saturating_sub(before) {
+            return Ok(Proof::Verified(format!(
+                "{count} packets had to be sent again"
+            )));
+        }
+    }
+    Ok(Proof::NotObserved("no packet was lost".to_owned()))
+}
+
+pub(super) async fn verify_limit(
     injector: &Injector,
     conditions: &[LinkCondition],
 ) -> anyhow::Result<Proof> {
@@ -104,6 +126,7 @@ mod tests {
             forward_bytes,
             backward_bytes,
             throttled: 0,
+            lost: 0,
         }
     }
 
