@@ -1,27 +1,19 @@
-// Polls the status once a second, and draws it. Cards stay in place, so that buttons keep their focus.
+// Polls the status once a second, and fills the page. Cards stay in place, so that buttons keep their focus.
+
+import { countSince, drawChart, record } from "./chart.js";
+import { drawMap, roles, sendDots } from "./map.js";
+import { activeFaults, countdown, events, explanation, HEALTH, headline, healthOf, lastRun, lostOrders } from "./story.js";
 
 const POLL_INTERVAL_MS = 1000;
 const TIMEOUT_MS = 10000;
 // Healing waits for processes to start.
 const ACTION_TIMEOUT_MS = 120000;
-const BARS = 60;
-// The figures below a chart are the mean of this many bars.
-const MEAN_OF = 5;
-const OUTCOMES = { recorded: "201", accepted: "202", other: "4xx", failed: "5xx" };
-// By the exit codes of `chaos`.
-const RESULTS = { 0: "done", 5: "invalid", 6: "aborted" };
-const HEALTH = {
-  sells: "selling",
-  drained: "drained",
-  cannot_sell: "cannot sell",
-  silent: "no response",
-  down: "down",
-  voter_only: "voter only",
-};
+// A region is not green for this long after a failed checkout.
+const FAILING_MS = 3000;
+// These problems stop nothing now.
+const OF_RESERVE = /^(etcd|no_standby|patroni_paused|inventory_node:|standby_lags:)/;
 
 const byId = (id) => document.getElementById(id);
-const sum = (numbers) => numbers.reduce((all, one) => all + one, 0);
-const histories = new Map();
 let last;
 
 // Unchanged text keeps its selection, and screen readers do not repeat it.
@@ -29,14 +21,7 @@ function write(element, text) {
   if (element.textContent !== text) element.textContent = text;
 }
 
-function svg(name, attributes, ...children) {
-  const element = document.createElementNS("http://www.w3.org/2000/svg", name);
-  for (const [key, value] of Object.entries(attributes)) element.setAttribute(key, value);
-  element.append(...children);
-  return element;
-}
-
-async function request(path, timeout, options) {
+async function request(path, options, timeout = TIMEOUT_MS) {
   const headers = { authorization: `Bearer ${location.hash.slice(1)}`, "content-type": "application/json" };
   const response = await fetch(path, { ...options, headers, signal: AbortSignal.timeout(timeout) }).catch(() => {
     throw new Error("No connection. If the shop was restarted, open the new URL that it printed.");
@@ -59,75 +44,36 @@ function cards(template, keys) {
   });
 }
 
-function drawTiles({ leader, term, is_leader_known, primary, waiting_orders: waiting, faults, problems }) {
+function drawVerdict(link, task) {
+  link.hidden = !task?.outcome;
+  if (link.hidden) return;
+  link.href = `/?report=${task.id}${location.hash}`;
+  link.dataset.grade = task.outcome.grade;
+  write(link, `${task.outcome.grade}: read the report`);
+}
+
+function drawStory(shop, tasks) {
+  const { text, run } = headline(shop, tasks);
+  write(byId("headline"), text);
+  drawVerdict(byId("report"), run);
+  write(byId("explanation"), explanation(shop, tasks) || (run?.outcome?.verdict ?? ""));
+  const lines = events(shop).map(([at, text]) => `${new Date(at).toLocaleTimeString()}  ${text}`);
+  write(byId("events"), lines.join("\n") || "None yet.");
+}
+
+function drawTiles(shop) {
+  const { leader, is_leader_known, primary, waiting_orders: waiting } = shop;
   const tile = (id, text, isBad) => {
-    write(byId(id), text);
+    write(byId(id), text || "none");
     byId(id).classList.toggle("bad", isBad);
   };
-  const noLeader = is_leader_known ? "none" : "unknown";
-  tile("leader", leader ? `${leader}, term ${term}` : noLeader, !leader);
+  const list = (id, lines) => tile(id, lines.join("\n"), lines.length > 0);
+  tile("leader", leader ?? (is_leader_known ? "none" : "unknown"), !leader);
   tile("primary", primary ?? "unreachable", !primary);
   tile("waiting", waiting ? `${waiting.count}${waiting.has_more ? "+" : ""}` : "unknown", waiting?.count > 0);
-  tile("faults", faults.join("\n") || "none", faults.length > 0);
-  tile("problems", problems.join("\n") || "none", problems.length > 0);
-}
-
-function roles(shop, { name, standby }) {
-  return [shop.leader === name && "leader", shop.primary === name && "primary", standby && "standby"].filter(Boolean);
-}
-
-function drawMap(shop) {
-  const place = (name) => {
-    const count = shop.regions.length;
-    const angle = (2 * Math.PI * shop.regions.findIndex((region) => region.name === name)) / count;
-    const radius = count > 1 ? 132 : 0;
-    return { x: 200 + radius * Math.sin(angle), y: (count === 3 ? 220 : 190) - radius * Math.cos(angle) };
-  };
-  const isDown = (name) => shop.regions.some((region) => region.name === name && region.health === "down");
-  const link = ({ regions, round_trip_ms, has_fault }) => {
-    const [from, to] = regions.map(place);
-    return svg(
-      "g",
-      { class: has_fault || regions.some(isDown) ? "link bad" : "link" },
-      svg("line", { x1: from.x, y1: from.y, x2: to.x, y2: to.y }),
-      svg("text", { x: (from.x + to.x) / 2, y: (from.y + to.y) / 2 + 4 }, has_fault ? "fault" : `${round_trip_ms} ms`),
-    );
-  };
-  const node = (region) => {
-    const { x, y } = place(region.name);
-    return svg(
-      "g",
-      { "data-health": region.health, transform: `translate(${x} ${y})` },
-      svg("circle", { r: 55 }),
-      svg("text", { class: "name", y: -14 }, region.name),
-      svg("text", { class: "health", y: 4 }, HEALTH[region.health]),
-      ...roles(shop, region).map((role, nth) => svg("text", { y: 21 + 14 * nth }, role)),
-    );
-  };
-  byId("map").replaceChildren(...shop.links.map(link), ...shop.regions.map(node));
-}
-
-function outcome(status) {
-  if (status >= 500) return "failed";
-  if (status >= 400) return "other";
-  return status === 202 ? "accepted" : "recorded";
-}
-
-// Adds a bar with the checkouts a second since the region's last counters.
-function record({ name, checkouts }, at) {
-  const history = histories.get(name) ?? { bars: [] };
-  histories.set(name, history);
-  if (at === history.at) return;
-  const counters = history.checkouts && checkouts;
-  // A rate needs two readings. Without them, the bar has no outcomes.
-  const bar = counters ? { recorded: 0, accepted: 0, other: 0, failed: 0 } : {};
-  for (const [status, count] of Object.entries(counters ?? {})) {
-    // The counters of a restarted edge begin at zero.
-    const added = Math.max(0, count - (history.checkouts[status] ?? 0));
-    bar[outcome(Number(status))] += (added * 1000) / (at - history.at);
-  }
-  history.bars = [...history.bars, bar].slice(-BARS);
-  if (checkouts) Object.assign(history, { checkouts, at });
+  list("faults", activeFaults(shop).map((fault) => countdown(fault, shop.at_ms)));
+  const problems = Object.groupBy(shop.problems, ([, { code }]) => (OF_RESERVE.test(code) ? "reserve" : "problems"));
+  for (const id of ["problems", "reserve"]) list(id, problems[id]?.map(([text]) => text) ?? []);
 }
 
 function facts(shop, region) {
@@ -139,72 +85,70 @@ function facts(shop, region) {
   const all = [
     ...roles(shop, region),
     standby && `${standby.is_synchronous ? "synchronous" : "asynchronous"}, ${lag}`,
-    round_trip_ms !== null && `${round_trip_ms} ms to the primary`,
-    round_trip_ms === null && health !== "voter_only" && "primary unreachable",
+    round_trip_ms !== null && `${round_trip_ms} ms to the database`,
+    round_trip_ms === null && health !== "voter_only" && "database unreachable",
     stopped.length > 0 && `stopped: ${stopped.join(", ")}`,
   ];
   return all.filter(Boolean).join(" · ");
 }
 
-function drawChart(card, bars, highest) {
-  const rects = bars.flatMap((bar, nth) => {
-    let y = 1;
-    return Object.entries(bar).map(([name, rate]) => {
-      y -= rate / highest;
-      return svg("rect", { class: name, x: BARS - bars.length + nth, y, width: 0.85, height: rate / highest });
-    });
-  });
-  card.querySelector(".chart").replaceChildren(...rects);
-  const recent = bars.slice(-MEAN_OF);
-  for (const [name, label] of Object.entries(OUTCOMES)) {
-    const rates = recent.filter((bar) => name in bar).map((bar) => bar[name]);
-    const mean = sum(rates) / rates.length;
-    write(card.querySelector(`.rates .${name}`), `${label}: ${Number.isNaN(mean) ? "unknown" : mean.toFixed(1)}`);
-  }
+// The leader follows the primary, and only a standby can become the primary.
+function destination(from) {
+  const others = last.regions.filter(({ name, health }) => name !== from && health === "sells");
+  return others.find(({ name, standby }) => (from === last.primary ? standby : name === last.primary))?.name;
+}
+
+function offers({ name, health }) {
+  const isUp = health !== "down" && health !== "cut_off";
+  const isWhole = last.regions.every((region) => ["sells", "failing", "voter_only"].includes(region.health));
+  return {
+    "kill-region": isUp,
+    isolate: isUp && last.links.length > 0,
+    evacuate: isWhole && destination(name),
+    return: health === "drained",
+  };
 }
 
 function drawRegions(shop) {
-  for (const region of shop.regions) record(region, shop.at_ms);
-  const totals = [...histories.values()].flatMap(({ bars }) => bars.map((bar) => sum(Object.values(bar))));
-  const names = shop.regions.map(({ name }) => name);
-  for (const [nth, card] of cards("region", names).entries()) {
+  for (const [nth, card] of cards("region", shop.regions.map(({ name }) => name)).entries()) {
     const region = shop.regions[nth];
     card.dataset.health = region.health;
     write(card.querySelector(".name"), region.name);
     write(card.querySelector(".health"), HEALTH[region.health]);
     write(card.querySelector(".facts"), facts(shop, region));
-    drawChart(card, histories.get(region.name).bars, Math.max(1, ...totals));
+    drawChart(card.querySelector(".chart"), region.name, shop);
+    for (const count of card.querySelectorAll("b")) write(count, `${countSince(region.name, count.parentNode.className)}`);
+    for (const button of card.querySelectorAll("button")) button.hidden = !offers(region)[button.dataset.action];
   }
 }
 
 function drawControls({ drills, tasks }) {
   document.body.classList.add("has-controls");
-  if (!byId("drill").length) byId("drill").append(...drills.map((name) => new Option(name)));
+  if (!byId("drill").length) byId("drill").append(...drills.map(({ name }) => new Option(name)));
+  write(byId("expects"), `It expects that ${drills[byId("drill").selectedIndex].expects}.`);
+  const isRunning = lastRun(tasks)?.ended_ms === null;
+  for (const button of document.querySelectorAll(".starts-run")) button.disabled = isRunning;
+  byId("stop").hidden = !isRunning;
+  byId("heal").hidden = activeFaults(last).length === 0;
   const newest = tasks.toReversed();
-  const keys = newest.map(({ id }) => String(id));
-  for (const [nth, card] of cards("task", keys).entries()) {
-    const { title, output, succeeded, exit_code } = newest[nth];
+  for (const [nth, card] of cards("task", newest.map(({ id }) => String(id))).entries()) {
+    const { title, output, ended_ms, has_failed, outcome } = newest[nth];
     const result = card.querySelector(".result");
-    if (result.textContent === "running" && succeeded === false) card.scrollIntoView({ block: "nearest" });
-    write(result, succeeded === null ? "running" : (RESULTS[exit_code] ?? "failed"));
+    if (result.textContent === "running" && has_failed && !outcome) {
+      card.querySelector("details").open = true;
+      card.scrollIntoView({ block: "nearest" });
+    }
+    const end = has_failed ? "failed" : "done";
+    write(result, outcome ? lostOrders(outcome) : ended_ms ? end : "running");
     write(card.querySelector("code"), title);
     write(card.querySelector("pre"), output.join(""));
-    card.querySelector("button").hidden = succeeded !== null;
+    drawVerdict(card.querySelector("a"), newest[nth]);
   }
 }
 
-// The leader follows the primary, and only a standby can become the primary.
-function destination(from) {
-  const others = last.regions.filter(({ name, health }) => name !== from && health === "sells");
-  const best = others.find(({ name }) => name === last.primary) ?? others.find(({ standby }) => standby) ?? others[0];
-  if (!best) throw new Error(`No other region sells, so ${from} cannot be evacuated.`);
-  return best.name;
-}
-
-function parameters(action, key) {
+function parameters(action, region) {
   if (action === "drill") return { name: byId("drill").value };
-  if (action === "stop") return { task: Number(key) };
-  return action === "evacuate" ? { region: key, to: destination(key) } : { region: key };
+  return action === "evacuate" ? { region, to: destination(region) } : { region };
 }
 
 document.addEventListener("click", async ({ target }) => {
@@ -213,7 +157,7 @@ document.addEventListener("click", async ({ target }) => {
   write(byId("refused"), "");
   try {
     const body = JSON.stringify({ action, ...parameters(action, target.closest(".card")?.dataset.key) });
-    await request("/actions", ACTION_TIMEOUT_MS, { method: "POST", body });
+    await request("/actions", { method: "POST", body }, ACTION_TIMEOUT_MS);
   } catch (error) {
     write(byId("refused"), error.message);
   }
@@ -223,9 +167,14 @@ async function update() {
   const began = performance.now();
   let problem = "";
   try {
-    const { shop, controls } = await request("/status", TIMEOUT_MS);
+    const { shop, controls } = await request("/status");
+    for (const region of shop.regions) {
+      sendDots(shop, region.name, record(region, shop.at_ms));
+      region.health = healthOf(shop, region, countSince(region.name, "failed", shop.at_ms - FAILING_MS) > 0);
+    }
     last = shop;
-    write(byId("name"), shop.name);
+    document.title = `Live regions: ${shop.name}`;
+    drawStory(shop, controls?.tasks ?? []);
     drawTiles(shop);
     drawMap(shop);
     drawRegions(shop);
@@ -238,4 +187,12 @@ async function update() {
   setTimeout(update, POLL_INTERVAL_MS - (performance.now() - began));
 }
 
-update();
+// A link cannot send the token as a header, so this page fetches the report and gives way to it.
+async function showReport(task) {
+  const report = new DOMParser().parseFromString(await request(`/reports/${task}`), "text/html");
+  document.documentElement.replaceWith(report.documentElement);
+}
+
+const task = location.search.match(/^\?report=(\d+)$/)?.[1];
+if (task) showReport(task).catch((error) => write(document.body, error.message));
+else update();

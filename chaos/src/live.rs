@@ -4,10 +4,13 @@
 //! website can use the page, whether by a form or by DNS rebinding.
 
 mod action;
+mod outcome;
 mod status;
 mod tasks;
+mod timeline;
 
 use std::{
+    collections::BTreeMap,
     path::{Path, PathBuf},
     sync::Arc,
     time::Duration,
@@ -15,37 +18,37 @@ use std::{
 
 use axum::{
     Router,
-    extract::{Request, State},
+    extract::{self, Request, State},
     middleware::{Next, from_fn_with_state},
     response::Response,
     routing::{get, post},
 };
 use http::{StatusCode, header};
-use serde_json::json;
+use serde_json::{Value, json};
 use storefront_service::{ProblemResponse, StrictJson, private};
 use storefront_token::bearer;
 use storefront_types::{Problem, ProblemType};
 use subtle::ConstantTimeEq;
+use tokio::sync::Mutex;
 
 use crate::{drill::DRILLS, fault::Injector};
-use action::{Action, Effect};
+use action::Action;
 use status::Monitor;
+use tasks::Kind;
 pub(crate) use tasks::Tasks;
 
-const POLICY: &str = "default-src 'self'; base-uri 'none'; frame-ancestors 'none'";
+/// A report has its styles inline.
+const POLICY: &str =
+    "default-src 'self'; style-src 'self' 'unsafe-inline'; base-uri 'none'; frame-ancestors 'none'";
 
-const FILES: [(&str, &str, &str); 3] = [
-    (
-        "/",
-        "text/html; charset=utf-8",
-        include_str!("../assets/live.html"),
-    ),
-    ("/live.css", "text/css", include_str!("../assets/live.css")),
-    (
-        "/live.js",
-        "text/javascript",
-        include_str!("../assets/live.js"),
-    ),
+const FILES: [(&str, &str); 7] = [
+    ("/", include_str!("../assets/live.html")),
+    ("/live.css", include_str!("../assets/live.css")),
+    ("/live.js", include_str!("../assets/live.js")),
+    ("/chart.js", include_str!("../assets/chart.js")),
+    ("/map.js", include_str!("../assets/map.js")),
+    ("/story.js", include_str!("../assets/story.js")),
+    ("/svg.js", include_str!("../assets/svg.js")),
 ];
 
 struct Live {
@@ -55,6 +58,9 @@ struct Live {
     injector: Injector,
     monitor: Monitor,
     tasks: Tasks,
+    drills: Vec<Value>,
+    /// The region of the primary before the page's last evacuation.
+    former_primary: Mutex<Option<String>>,
 }
 
 type Answer = Result<Response, ProblemResponse>;
@@ -67,6 +73,11 @@ pub(crate) async fn router(
     tasks: Tasks,
 ) -> anyhow::Result<Router> {
     let injector = Injector::open(topology_file).await?;
+    let mut drills = Vec::new();
+    for drill in DRILLS {
+        let expects = drill.experiment(&BTreeMap::new())?.hypothesis;
+        drills.push(json!({"name": drill.name, "expects": expects}));
+    }
     let live = Arc::new(Live {
         token: token.to_owned(),
         controls,
@@ -74,13 +85,21 @@ pub(crate) async fn router(
         monitor: Monitor::new(injector.clone(), topology_file).await?,
         injector,
         tasks,
+        drills,
+        former_primary: Mutex::default(),
     });
     let mut router = Router::new()
         .route("/status", get(status))
+        .route("/reports/{task}", get(report))
         .route("/actions", post(act))
         .route_layer(from_fn_with_state(live.clone(), require_token))
         .with_state(live);
-    for (path, kind, content) in FILES {
+    for (path, content) in FILES {
+        let kind = match path.rsplit_once('.') {
+            Some((_, "js")) => "text/javascript",
+            Some((_, "css")) => "text/css",
+            _ => "text/html; charset=utf-8",
+        };
         let headers = [
             (header::CONTENT_TYPE, kind),
             (header::CONTENT_SECURITY_POLICY, POLICY),
@@ -115,11 +134,18 @@ async fn status(State(live): State<Arc<Live>>) -> Answer {
         .map_err(|error| unavailable(&error))?;
     let controls = live
         .controls
-        .map(|_| json!({"drills": DRILLS.map(|drill| drill.name), "tasks": live.tasks.list()}));
+        .map(|_| json!({"drills": live.drills, "tasks": live.tasks.list()}));
     Ok(private(
         StatusCode::OK,
         &json!({"shop": *shop, "controls": controls}),
     ))
+}
+
+/// Only of the runs that this page has started.
+async fn report(State(live): State<Arc<Live>>, extract::Path(task): extract::Path<u64>) -> Answer {
+    let gone = || Problem::new(ProblemType::NotFound).detail("The page has no such report.");
+    let html = tokio::fs::read_to_string(live.tasks.report(task).ok_or_else(gone)?).await;
+    Ok(private(StatusCode::OK, &html.map_err(|_| gone())?))
 }
 
 async fn act(State(live): State<Arc<Live>>, StrictJson(action): StrictJson<Action>) -> Answer {
@@ -127,18 +153,25 @@ async fn act(State(live): State<Arc<Live>>, StrictJson(action): StrictJson<Actio
         let advice = "This page is read-only. `chaos live --controls` serves one with buttons.";
         return Err(Problem::new(ProblemType::Forbidden).detail(advice).into());
     };
-    let effect = action.effect(&live.topology_file, fault_time);
-    let effect = effect
-        .map_err(|error| Problem::new(ProblemType::InvalidRequest).detail(error.to_string()))?;
-    let done = match effect {
-        Effect::Start(task) => live.tasks.start(*task),
-        Effect::Stop(id) => {
-            live.tasks.interrupt(|task| task.id == id);
-            Ok(())
-        }
-        Effect::Heal => {
-            live.tasks.interrupt(|task| task.injects);
+    if let Action::Evacuate { .. } = action {
+        let shop = live.monitor.status().await;
+        let shop = shop.map_err(|error| unavailable(&error))?;
+        live.former_primary.lock().await.clone_from(&shop.primary);
+    }
+    let former_primary = live.former_primary.lock().await.clone();
+    let task = action.task(&live.topology_file, fault_time, former_primary.as_deref());
+    let task =
+        task.map_err(|error| Problem::new(ProblemType::InvalidRequest).detail(error.to_string()))?;
+    let done = match (task, action) {
+        (Some(task), _) => live.tasks.start(task),
+        (None, Action::Heal) => {
+            let injects = |kind| matches!(kind, Kind::Story | Kind::Drill | Kind::Fault);
+            live.tasks.interrupt(injects);
             live.injector.heal_all().await
+        }
+        (None, _) => {
+            live.tasks.interrupt(Kind::is_run);
+            Ok(())
         }
     };
     done.map_err(|error| unavailable(&error))?;

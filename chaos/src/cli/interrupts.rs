@@ -1,7 +1,7 @@
 //! Ctrl-C and SIGTERM during a command with one or more runs. The first signal ends the current
 //! run, and the second one ends the program.
 
-use std::process;
+use std::{io::IsTerminal, process};
 
 use tokio::signal::unix::{SignalKind, signal};
 use tokio_util::sync::CancellationToken;
@@ -30,9 +30,10 @@ impl Interrupts {
                     process::exit(INTERRUPTED);
                 }
                 shared.cancel();
-                eprintln!(
-                    "stopping the run and writing its report; press Ctrl-C again to stop at once"
-                );
+                eprintln!("stopping the run and writing its report");
+                if std::io::stderr().is_terminal() {
+                    eprintln!("press Ctrl-C again to stop at once");
+                }
             }
         });
         Ok(Self(interrupted))

@@ -1,6 +1,6 @@
 //! The buttons of the live page. Most run the command that an operator would type.
 
-use std::{env, path::Path, time::Duration};
+use std::{env, fs, path::Path, time::Duration};
 
 use anyhow::Context;
 use deploy_api::installation::{installed, launcher, tool};
@@ -8,68 +8,61 @@ use serde::Deserialize;
 use storefront_types::Region;
 use tokio::process::Command;
 
-use super::tasks::NewTask;
+use super::tasks::{Kind, NewTask};
 use crate::{drill::Drill, experiment::show};
 
 #[derive(Debug, Deserialize)]
 #[serde(tag = "action", rename_all = "kebab-case", deny_unknown_fields)]
 pub(super) enum Action {
+    Story,
     StartLoad,
-    KillLeader,
     KillRegion { region: Region },
     Isolate { region: Region },
     Evacuate { region: Region, to: Region },
     Return { region: Region },
     Drill { name: String },
-    Stop { task: u64 },
-    Heal,
-}
-
-pub(super) enum Effect {
-    Start(Box<NewTask>),
-    Stop(u64),
+    Stop,
     Heal,
 }
 
 impl Action {
-    pub(super) fn effect(
-        self,
+    /// `None` for the actions that end tasks.
+    pub(super) fn task(
+        &self,
         topology_file: &Path,
         fault_time: Duration,
-    ) -> anyhow::Result<Effect> {
-        let inject = |fault, target: &str| {
-            chaos(
-                topology_file,
-                &[
-                    "inject",
-                    fault,
-                    "--target",
-                    target,
-                    "--for",
-                    &show(fault_time),
-                ],
-            )
+        former_primary: Option<&str>,
+    ) -> anyhow::Result<Option<NewTask>> {
+        let time = &show(fault_time);
+        let chaos = |kind, arguments: &[&str]| chaos(topology_file, kind, arguments);
+        let inject = |fault, region| {
+            let target = &format!("region:{region}");
+            let arguments = ["inject", fault, "--target", target, "--for", time];
+            chaos(Kind::Fault, &arguments)
         };
         let mut task = match self {
-            Self::Stop { task } => return Ok(Effect::Stop(task)),
-            Self::Heal => return Ok(Effect::Heal),
-            Self::StartLoad => NewTask {
-                injects: false,
-                ..chaos(topology_file, &["watch", "--for", "5m", "--rate", "3"])?
-            },
-            Self::KillLeader => inject("process.kill", "leader")?,
-            Self::KillRegion { region } => inject("process.kill", &format!("region:{region}"))?,
-            Self::Isolate { region } => inject("partition.isolate", &format!("region:{region}"))?,
-            Self::Evacuate { region, to } => deploy(
-                topology_file,
-                &["region", "evacuate", region.as_str(), "--to", to.as_str()],
-            )?,
+            Self::Stop | Self::Heal => return Ok(None),
+            Self::Story => {
+                let file = topology_file.with_file_name("story.toml");
+                fs::write(&file, include_str!("story.toml").replace("{time}", time))?;
+                chaos(Kind::Story, &["run", &file.to_string_lossy()])?
+            }
+            Self::StartLoad => chaos(Kind::Load, &["watch", "--for", "5m", "--rate", "3"])?,
+            Self::KillRegion { region } => inject("process.kill", region)?,
+            Self::Isolate { region } => inject("partition.isolate", region)?,
+            Self::Evacuate { region, to } => {
+                let arguments = ["region", "evacuate", region.as_str(), "--to", to.as_str()];
+                deploy(topology_file, Kind::Move, &arguments)?
+            }
             Self::Return { region } => {
-                deploy(topology_file, &["region", "return", region.as_str()])?
+                let mut arguments = vec!["region", "return", region.as_str()];
+                let had_primary = former_primary == Some(region.as_str());
+                arguments.extend(had_primary.then_some("--with-primary"));
+                deploy(topology_file, Kind::Move, &arguments)?
             }
             Self::Drill { name } => {
-                let drill = Drill::named(&name).context("choose one of the built-in drills")?;
-                chaos(topology_file, &["run", drill.name])?
+                let drill = Drill::named(name).context("choose one of the built-in drills")?;
+                chaos(Kind::Drill, &["run", drill.name])?
             }
         };
         // A release build in a checkout would look for shops and reports where an installed one does.
@@ -78,7 +71,7 @@ impl Action {
                 .env("STOREFRONT_HOME", home)
                 .env("CARGO_TARGET_DIR", home);
         }
-        Ok(Effect::Start(Box::new(task)))
+        Ok(Some(task))
     }
 }
 
@@ -93,17 +86,17 @@ fn binary(name: &str) -> anyhow::Result<Command> {
     Ok(command)
 }
 
-fn chaos(topology_file: &Path, arguments: &[&str]) -> anyhow::Result<NewTask> {
+fn chaos(topology_file: &Path, kind: Kind, arguments: &[&str]) -> anyhow::Result<NewTask> {
     let mut command = binary("chaos")?;
     command.args(arguments).arg("--topology").arg(topology_file);
     Ok(NewTask {
         title: format!("{} {}", tool("chaos"), arguments.join(" ")),
-        injects: true,
+        kind,
         command,
     })
 }
 
-fn deploy(topology_file: &Path, arguments: &[&str]) -> anyhow::Result<NewTask> {
+fn deploy(topology_file: &Path, kind: Kind, arguments: &[&str]) -> anyhow::Result<NewTask> {
     let name = topology_file.parent().and_then(Path::file_name);
     let mut command = binary("deploy")?;
     command
@@ -112,7 +105,7 @@ fn deploy(topology_file: &Path, arguments: &[&str]) -> anyhow::Result<NewTask> {
         .arg(name.context("the topology has no folder")?);
     Ok(NewTask {
         title: format!("{} {}", launcher(), arguments.join(" ")),
-        injects: false,
+        kind,
         command,
     })
 }

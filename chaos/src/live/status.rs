@@ -5,17 +5,17 @@ use std::{
     collections::{BTreeMap, BTreeSet},
     path::{Path, PathBuf},
     sync::Arc,
-    time::{Duration, UNIX_EPOCH},
+    time::{Duration, SystemTime},
 };
 
 use audit::OWN_SKUS;
-use deploy_api::{ActiveFault, PROBLEMS_FILE, Process, ProcessFault, ProcessKind, Topology};
-use fault_proxy::{Condition, FaultView};
+use deploy_api::{Process, ProcessKind, Topology};
+use fault_proxy::FaultView;
 use futures_util::future::join_all;
 use inventory_api::InventoryClient;
 use reqwest::Client;
 use serde::{Deserialize, Serialize};
-use storefront_failover::{Overview, REPORT_PATH, Report, ShopProblem, Standby, problems};
+use storefront_failover::{Overview, ShopProblem, Standby};
 use storefront_service::background_context;
 use storefront_types::MAX_PAGE_LIMIT;
 use tokio::{
@@ -23,7 +23,8 @@ use tokio::{
     time::{Instant, timeout},
 };
 
-use crate::{fault::Injector, run::short_target, workload::leader};
+use super::timeline::{History, find_leader, follow, note, unix_ms};
+use crate::fault::{Injector, health};
 
 /// A silent process must not delay the next update, which is due after a second.
 const TIMEOUT: Duration = Duration::from_millis(900);
@@ -40,20 +41,21 @@ const MAX_PAGES: usize = 5;
 #[derive(Serialize)]
 pub(super) struct Status {
     name: String,
-    /// Since the start of this process.
+    /// Since 1970.
     at_ms: u128,
     /// The region of the inventory's leader.
     leader: Option<String>,
-    term: u64,
     /// False if timeouts leave open whether there is a leader.
     is_leader_known: bool,
-    primary: Option<String>,
+    pub(super) primary: Option<String>,
     /// `None` while the inventory does not respond.
     waiting_orders: Option<Waiting>,
     regions: Vec<RegionStatus>,
     links: Vec<LinkStatus>,
-    faults: BTreeSet<String>,
-    problems: Vec<String>,
+    /// Each with its text.
+    problems: Vec<(String, ShopProblem)>,
+    #[serde(flatten)]
+    history: History,
 }
 
 /// Accepted orders that PostgreSQL lacks.
@@ -105,8 +107,8 @@ pub(super) struct Monitor {
     injector: Injector,
     inventory: InventoryClient,
     http: Client,
-    problems_file: PathBuf,
-    started: Instant,
+    topology_file: PathBuf,
+    history: Arc<Mutex<History>>,
     last: Mutex<Option<(Instant, Arc<Status>)>>,
 }
 
@@ -119,12 +121,16 @@ fn of_kind(topology: &Topology, kind: ProcessKind) -> impl Iterator<Item = &Proc
 
 impl Monitor {
     pub(super) async fn new(injector: Injector, topology_file: &Path) -> anyhow::Result<Self> {
+        let inventory = injector.topology().await?.inventory()?;
+        let history = Arc::<Mutex<History>>::default();
+        let sources = (injector.clone(), inventory.clone());
+        tokio::spawn(follow(history.clone(), sources, topology_file.to_owned()));
         Ok(Self {
-            inventory: injector.topology().await?.inventory()?,
+            inventory,
             injector,
             http: Client::builder().timeout(TIMEOUT).no_proxy().build()?,
-            problems_file: topology_file.with_file_name(PROBLEMS_FILE),
-            started: Instant::now(),
+            topology_file: topology_file.to_owned(),
+            history,
             last: Mutex::default(),
         })
     }
@@ -142,26 +148,19 @@ impl Monitor {
     }
 
     async fn collect(&self) -> anyhow::Result<Status> {
-        let at_ms = self.started.elapsed().as_millis();
         let topology = &self.injector.topology().await?;
-        let nodes = Vec::from_iter(of_kind(topology, ProcessKind::Inventory));
-        let mut names = Vec::from_iter(nodes.iter().map(|node| node.region.as_str()));
+        let at_ms = unix_ms(SystemTime::now());
+        let nodes = of_kind(topology, ProcessKind::Inventory);
+        let mut names = Vec::from_iter(nodes.map(|node| node.region.as_str()));
         names.dedup();
-        let polls = join_all(
-            nodes
-                .iter()
-                .map(|node| leader::poll(&self.inventory, &node.http, TIMEOUT)),
-        );
-        let reports =
-            join_all(of_kind(topology, ProcessKind::Orders).map(|orders| self.report(orders)));
+        let seen = find_leader(&self.inventory, topology, TIMEOUT);
+        let reports = health::reports(&self.http, topology);
         let regions = join_all(names.iter().map(|name| self.region(topology, name)));
         let waiting = timeout(TIMEOUT, self.waiting_orders());
-        let (polls, reports, mut regions, waiting, faults) =
-            tokio::join!(polls, reports, regions, waiting, self.injector.active());
-        let reports = Vec::from_iter(reports.into_iter().flatten());
+        let (seen, reports, mut regions, waiting, faults) =
+            tokio::join!(seen, reports, regions, waiting, self.injector.active());
         let overview = Overview::of(&reports);
-        let problems = problems(&reports, &[], UNIX_EPOCH.elapsed()?.as_secs());
-        let problems = with_published(problems, &self.problems_file).await;
+        let problems = health::shop_problems(&reports, &self.topology_file);
         for region in &mut regions {
             let server = format!("postgres-{}", region.name);
             region.standby = overview
@@ -174,25 +173,22 @@ impl Monitor {
                 .get(&region.name)
                 .and_then(|of| of.round_trip_ms);
         }
-        let seen = leader::of(&polls);
-        let (term, leader) = seen.unwrap_or_default();
-        let leader = nodes.iter().find(|node| leader == Some(&node.http));
-        let (of_processes, of_links) = faults?;
-        let faults = of_links.iter().map(|fault| link_fault(topology, fault));
+        let (_, of_links) = faults?;
+        let mut history = self.history.lock().await;
+        if let Some(primary) = &overview.primary {
+            note(&mut history.primaries, primary);
+        }
         Ok(Status {
             name: topology.name.clone(),
             at_ms,
-            leader: leader.map(|node| node.region.clone()),
-            term,
+            leader: seen.flatten().map(|node| node.region.clone()),
             is_leader_known: seen.is_some(),
             primary: overview.primary,
             waiting_orders: waiting.ok().flatten(),
-            problems: problems.iter().map(ToString::to_string).collect(),
+            problems: Vec::from_iter(problems.into_iter().map(|one| (one.to_string(), one))),
             regions,
             links: links(topology, &names, &of_links),
-            faults: faults
-                .chain(of_processes.iter().map(process_fault))
-                .collect(),
+            history: history.clone(),
         })
     }
 
@@ -203,10 +199,6 @@ impl Monitor {
             .send()
             .await;
         response.ok()?.text().await.ok()
-    }
-
-    async fn report(&self, orders: &Process) -> Option<Report> {
-        serde_json::from_str(&self.get(orders.report_address(), REPORT_PATH).await?).ok()
     }
 
     async fn region(&self, topology: &Topology, name: &str) -> RegionStatus {
@@ -266,15 +258,6 @@ impl Monitor {
     }
 }
 
-/// Adds the problems that the launcher has found. The file is missing until its first check.
-async fn with_published(mut found: Vec<ShopProblem>, file: &Path) -> Vec<ShopProblem> {
-    let json = tokio::fs::read(file).await.unwrap_or_default();
-    let mut published: Vec<ShopProblem> = serde_json::from_slice(&json).unwrap_or_default();
-    published.retain(|one| found.iter().all(|known| known.code != one.code));
-    found.extend(published);
-    found
-}
-
 fn checkout_counter(line: &str) -> Option<(u16, u64)> {
     let (status, count) = line
         .strip_prefix("edge_checkouts_total{status=\"")?
@@ -305,50 +288,23 @@ fn links(topology: &Topology, regions: &[&str], faults: &[FaultView]) -> Vec<Lin
     pairs
 }
 
-fn link_fault(topology: &Topology, fault: &FaultView) -> String {
-    let links = topology
-        .links
-        .iter()
-        .filter(|link| fault.links.contains(&link.name));
-    let ends = links.map(|link| BTreeSet::from([link.from_region.as_str(), &link.to_region]));
-    let shared = Vec::from_iter(ends.reduce(|one, other| &one & &other).unwrap_or_default());
-    let what = if fault.condition == Condition::cut() {
-        "cut"
-    } else {
-        "impaired"
-    };
-    match shared.is_empty() {
-        true => format!("links between regions: {what}"),
-        false => format!("links of {}: {what}", shared.join(" and ")),
-    }
-}
-
-fn process_fault(active: &ActiveFault) -> String {
-    let what = match active.fault {
-        ProcessFault::Down => "killed",
-        ProcessFault::Stopped => "stopped",
-        ProcessFault::Paused => "paused",
-        ProcessFault::Slow { .. } | ProcessFault::SlowStart { .. } => "slow",
-        ProcessFault::Clock { .. } => "clock skew",
-        ProcessFault::DiskFull => "disk full",
-        ProcessFault::SyncFails => "fsync fails",
-        ProcessFault::Demoted => "demoted",
-    };
-    format!("{}: {what}", short_target(&active.processes.join(", ")))
-}
-
 #[cfg(test)]
 mod tests {
+    use deploy_api::PROBLEMS_FILE;
+
     use super::*;
 
-    #[tokio::test]
-    async fn the_problems_that_the_launcher_has_found_are_added_once() {
+    #[test]
+    fn the_problems_that_the_launcher_has_found_are_added_once() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join(PROBLEMS_FILE);
-        let all = ["job:outbox", "etcd"].map(|code| ShopProblem::new(code, "", "", "standby"));
-        let reported = all[..1].to_vec();
-        assert_eq!(with_published(reported.clone(), &file).await, reported);
+        let codes = || {
+            let found = health::shop_problems(&[], &folder.path().join("topology.json"));
+            Vec::from_iter(found.into_iter().map(|problem| problem.code))
+        };
+        assert_eq!(codes(), ["no_orders"]);
+        let all = ["no_orders", "etcd"].map(|code| ShopProblem::new(code, "", "", "standby"));
         std::fs::write(&file, serde_json::to_vec(&all).unwrap()).unwrap();
-        assert_eq!(with_published(reported, &file).await, all);
+        assert_eq!(codes(), ["no_orders", "etcd"]);
     }
 }

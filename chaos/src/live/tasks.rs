@@ -3,8 +3,10 @@
 use std::{
     collections::VecDeque,
     io,
+    path::PathBuf,
     process::Stdio,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::SystemTime,
 };
 
 use anyhow::{Context, ensure};
@@ -17,6 +19,8 @@ use tokio::{
 };
 use tokio_util::{sync::CancellationToken, task::TaskTracker};
 
+use super::{outcome::Outcome, timeline::unix_ms};
+
 /// Load and a fault for each of five regions fit. Finished tasks make room.
 const MAX_TASKS: usize = 8;
 
@@ -24,23 +28,40 @@ const MAX_TASKS: usize = 8;
 const MAX_LINES: usize = 100;
 const MAX_LINE_BYTES: u64 = 2_000;
 
+#[derive(Clone, Copy, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "snake_case")]
+pub(super) enum Kind {
+    Story,
+    Load,
+    Drill,
+    Fault,
+    Move,
+}
+
+impl Kind {
+    /// A shop allows one run at a time.
+    pub(super) const fn is_run(self) -> bool {
+        matches!(self, Self::Story | Self::Load | Self::Drill)
+    }
+}
+
 pub(super) struct NewTask {
     pub(super) title: String,
-    /// Healing interrupts such a task.
-    pub(super) injects: bool,
+    pub(super) kind: Kind,
     pub(super) command: Command,
 }
 
 #[derive(Clone, Serialize)]
 pub(super) struct Task {
-    pub(super) id: u64,
+    id: u64,
     title: String,
-    pub(super) injects: bool,
-    output: VecDeque<String>,
+    kind: Kind,
+    began_ms: u128,
     /// `None` while it runs.
-    succeeded: Option<bool>,
-    /// Tells an invalid or aborted drill from one that failed.
-    exit_code: Option<i32>,
+    ended_ms: Option<u128>,
+    output: VecDeque<String>,
+    has_failed: bool,
+    outcome: Option<Outcome>,
     #[serde(skip)]
     stop: CancellationToken,
 }
@@ -62,6 +83,11 @@ impl Tasks {
         self.all().clone()
     }
 
+    pub(super) fn report(&self, id: u64) -> Option<PathBuf> {
+        let task = self.list().into_iter().find(|task| task.id == id)?;
+        Some(task.outcome?.report)
+    }
+
     /// Interrupts all tasks, and waits for them, because a run deletes its test products at its end.
     pub(crate) async fn finish(&self) {
         self.interrupt(|_| true);
@@ -70,60 +96,56 @@ impl Tasks {
     }
 
     /// Like Ctrl-C.
-    pub(super) fn interrupt(&self, is_meant: impl Fn(&Task) -> bool) {
-        for task in self.all().iter().filter(|task| is_meant(task)) {
+    pub(super) fn interrupt(&self, is_meant: impl Fn(Kind) -> bool) {
+        for task in self.all().iter().filter(|task| is_meant(task.kind)) {
             task.stop.cancel();
         }
     }
 
-    pub(super) fn start(
-        &self,
-        NewTask {
-            title,
-            injects,
-            mut command,
-        }: NewTask,
-    ) -> anyhow::Result<()> {
+    pub(super) fn start(&self, mut new: NewTask) -> anyhow::Result<()> {
+        let NewTask { title, kind, .. } = new;
         let mut all = self.all();
-        // A double click must not kill the next leader too.
-        let is_same = |task: &Task| task.succeeded.is_none() && task.title == title;
+        // A double click must not inject a second fault.
+        let is_same = |task: &Task| task.title == title || (task.kind.is_run() && kind.is_run());
+        let mut running = all.iter().filter(|task| task.ended_ms.is_none());
         ensure!(
-            !all.iter().any(is_same),
-            "This is running already. Wait for it, or stop it."
+            !running.any(is_same),
+            "An earlier command still runs. Wait for it, or stop it."
         );
         let id = all.last().map_or(0, |last| last.id + 1);
         if all.len() == MAX_TASKS {
-            let finished = all.iter().position(|task| task.succeeded.is_some());
-            all.remove(finished.context("Too many commands are running. Stop one of them.")?);
+            let finished = all.iter().position(|task| task.ended_ms.is_some());
+            all.remove(finished.context("Too many commands are running. Wait for one.")?);
         }
         let (output, input) = io::pipe()?;
         let output = Receiver::from_owned_fd(output.into())?;
-        command
+        new.command
             .stdin(Stdio::null())
             // Otherwise, the terminal's Ctrl-C would be a second interrupt.
             .process_group(0)
             .stdout(input.try_clone()?)
             .stderr(input);
-        let child = command
-            .kill_on_drop(true)
-            .spawn()
-            .with_context(|| format!("cannot run {title}"))?;
+        let child = new.command.kill_on_drop(true).spawn();
+        let child = child.with_context(|| format!("cannot run {title}"))?;
         let stop = CancellationToken::new();
         all.push(Task {
             id,
             title,
-            injects,
+            kind,
+            began_ms: unix_ms(SystemTime::now()),
+            ended_ms: None,
             output: VecDeque::new(),
-            succeeded: None,
-            exit_code: None,
+            has_failed: false,
+            outcome: None,
             stop: stop.clone(),
         });
         let tasks = self.clone();
         self.running.spawn(async move {
-            let (exit_code, ()) = tokio::join!(finish(child, stop), tasks.record(id, output));
+            let (succeeded, ()) = tokio::join!(finish(child, stop), tasks.record(id, output));
             tasks.change(id, |task| {
-                task.succeeded = Some(exit_code == Some(0));
-                task.exit_code = exit_code;
+                task.ended_ms = Some(unix_ms(SystemTime::now()));
+                task.outcome = task.output.iter().find_map(|line| Outcome::named_in(line));
+                task.has_failed = !succeeded;
             });
         });
         Ok(())
@@ -155,12 +177,12 @@ impl Tasks {
     }
 }
 
-/// Returns the exit code, unless a signal ended the command.
-async fn finish(mut child: Child, stop: CancellationToken) -> Option<i32> {
+/// Returns whether the command has succeeded.
+async fn finish(mut child: Child, stop: CancellationToken) -> bool {
     stop.run_until_cancelled(child.wait()).await;
     // A child that has ended has no id.
     if let Some(pid) = child.id().and_then(|id| Pid::from_raw(id.cast_signed())) {
         let _ = kill_process(pid, Signal::INT);
     }
-    child.wait().await.ok()?.code()
+    child.wait().await.is_ok_and(|status| status.success())
 }
