@@ -92,7 +92,7 @@ function facts(shop, region) {
   return all.filter(Boolean).join(" · ");
 }
 
-// The leader follows the primary, and only a standby can become the primary.
+// Only a standby can become the primary.
 function destination(from) {
   const others = last.regions.filter(({ name, health }) => name !== from && health === "sells");
   return others.find(({ name, standby }) => (from === last.primary ? standby : name === last.primary))?.name;

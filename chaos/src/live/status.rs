@@ -290,14 +290,12 @@ fn links(topology: &Topology, regions: &[&str], faults: &[FaultView]) -> Vec<Lin
 
 #[cfg(test)]
 mod tests {
-    use deploy_api::PROBLEMS_FILE;
-
     use super::*;
 
     #[test]
     fn the_problems_that_the_launcher_has_found_are_added_once() {
         let folder = tempfile::tempdir().unwrap();
-        let file = folder.path().join(PROBLEMS_FILE);
+        let file = folder.path().join(deploy_api::PROBLEMS_FILE);
         let codes = || {
             let found = health::shop_problems(&[], &folder.path().join("topology.json"));
             Vec::from_iter(found.into_iter().map(|problem| problem.code))

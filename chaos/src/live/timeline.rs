@@ -21,7 +21,7 @@ use crate::{
 /// The precision of a takeover time.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-/// Without a fault, the nodes are asked only in every tenth turn.
+/// Unless a takeover is due, the nodes are asked only in every tenth turn.
 const IDLE_TURNS: u64 = 10;
 
 /// Short, so that a silent node does not delay the news of an election.
@@ -74,6 +74,10 @@ pub(super) fn note(changes: &mut VecDeque<Change>, region: &str) {
 }
 
 impl Fault {
+    const fn awaits_takeover(&self) -> bool {
+        self.hit_leader.is_some() && self.healed_ms.is_none() && self.takeover.is_none()
+    }
+
     /// Runs repeat their ids.
     fn is(&self, announced: &Announcement) -> bool {
         self.id == announced.id && self.began_ms == unix_ms(announced.began)
@@ -110,8 +114,7 @@ impl History {
     fn note_leader(&mut self, region: &str) {
         note(&mut self.leaders, region);
         for fault in &mut self.faults {
-            let is_open = fault.healed_ms.is_none() && fault.takeover.is_none();
-            if is_open && fault.hit_leader.as_ref().is_some_and(|old| old != region) {
+            if fault.awaits_takeover() && fault.hit_leader.as_deref() != Some(region) {
                 fault.takeover = self.leaders.front().cloned();
             }
         }
@@ -126,9 +129,11 @@ pub(super) async fn follow(
 ) {
     let mut last = None;
     for turn in (0..IDLE_TURNS).cycle() {
-        let active = injector.announced();
-        history.lock().await.note_faults(&active, last.as_ref());
-        if (!active.is_empty() || turn == 0)
+        let mut known = history.lock().await;
+        known.note_faults(&injector.announced(), last.as_ref());
+        let is_due = turn == 0 || known.faults.iter().any(Fault::awaits_takeover);
+        drop(known);
+        if is_due
             && let Ok(topology) = Topology::read(&topology_file)
             && let Some(Some(node)) = find_leader(&client, &topology, LEADER_TIMEOUT).await
         {
