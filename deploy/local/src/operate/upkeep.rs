@@ -8,6 +8,8 @@ use std::{
     time::{Duration, Instant},
 };
 
+use deploy_api::ProcessKind;
+
 use crate::{
     config::{
         secrets::write_private,
@@ -34,9 +36,17 @@ const BACKOFF: u32 = 10;
 /// Short enough for somebody who watches a fault on the live page.
 const PUBLISH_INTERVAL: Duration = Duration::from_secs(5);
 
+/// With a standby. Its failover takes little more than the lease of 5 s, and the pages must name it
+/// while it lasts.
+const FAILOVER_PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
+
 /// Tells the dashboard and the live page the problems that they cannot find themselves.
 pub(crate) fn publish_problems(supervisor: &Supervisor) {
-    repeat(supervisor, PUBLISH_INTERVAL, |shop| {
+    let interval = match supervisor.topology().http_of(ProcessKind::Etcd).is_empty() {
+        true => PUBLISH_INTERVAL,
+        false => FAILOVER_PUBLISH_INTERVAL,
+    };
+    repeat(supervisor, interval, |shop| {
         let found = Shop::unreported_problems(shop.topology())?;
         let file = shop.dir().problems_file();
         if shop.is_stopping() || fs::read(&file).is_ok_and(|known| known == found) {

@@ -80,7 +80,7 @@ impl Shop {
         let now_s = UNIX_EPOCH.elapsed().unwrap_or_default().as_secs();
         let mut found = match state.leader {
             Some(_) => problems(&state.placement.reports, &others, now_s),
-            None => vec![ShopProblem::no_leader("the inventory has no leader")],
+            None => vec![state.no_leader()],
         };
         // The leader tells every `orders` about an unhealthy node, which is no problem of their regions.
         let of_failover = state.failover_problems();
@@ -114,6 +114,7 @@ impl Shop {
         let mut nodes = Vec::new();
         for member in &view.members {
             let own = self.inventory.view_of(&member.address).await;
+            let responds = own.is_ok();
             let follows = own.is_ok_and(|own| {
                 own.leader.is_some()
                     && own.term >= view.term
@@ -123,6 +124,7 @@ impl Shop {
             let alarm = alarms.find(|of| of.alarm.is_about_voter() && of.node_id == member.id);
             nodes.push(Node {
                 member: member.clone(),
+                responds,
                 is_healthy: follows && alarm.is_none_or(|of| of.alarm != AlarmKind::Unhealthy),
                 alarm: alarm.map(|of| of.detail.clone()),
             });

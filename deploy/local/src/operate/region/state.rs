@@ -8,9 +8,13 @@ use storefront_failover::{Overview, ShopProblem, Standby, problems};
 
 use super::failover::Failover;
 
+/// The effect of a missing reserve while PostgreSQL has a primary, or is about to get one.
+const NO_RESERVE: &str = "PostgreSQL could not survive another loss";
+
 #[derive(Clone, Debug)]
 pub(crate) struct Node {
     pub(crate) member: Member,
+    pub(crate) responds: bool,
     /// It responds, follows the current leader, has almost the whole log, and makes progress.
     pub(crate) is_healthy: bool,
     /// What the leader finds wrong with it. A healthy node may still be unfit to lead.
@@ -126,40 +130,85 @@ impl State {
         self.failover.as_ref().is_some_and(|at| at.is_paused)
     }
 
-    /// What keeps the shop from surviving the loss of a region, although it was set up to.
-    pub(crate) fn failover_problems(&self) -> Vec<ShopProblem> {
-        let mut problems = Vec::new();
-        for node in &self.nodes {
-            let Member { id, region, .. } = &node.member;
-            let lags = || format!("node {id} in {region} does not respond, or lags");
-            let detail = node.alarm.clone().or_else(|| (!node.is_healthy).then(lags));
-            problems.extend(detail.map(|detail| node_problem(*id, &detail)));
-        }
-        let Some(failover) = &self.failover else {
-            return problems;
+    /// Without a leader, no node can follow one, so only a silent node is at fault.
+    pub(crate) fn awaits_leader(&self, node: &Node) -> bool {
+        self.leader.is_none() && node.responds
+    }
+
+    pub(crate) fn no_leader(&self) -> ShopProblem {
+        let responding = self.voters().filter(|node| node.responds).count();
+        let all = self.voters().count();
+        let outlook = match 2 * responding > all {
+            true => "they fail over by an election, if they reach each other",
+            false => "that is too few for an election",
         };
-        let mut add = |code, detail: String| {
-            let effect = "PostgreSQL cannot fail over";
+        ShopProblem::no_leader(format!(
+            "the inventory has no leader. {responding} of {all} voters respond: {outlook}"
+        ))
+    }
+
+    /// A failover that is under way, and what keeps the shop from surviving the loss of a region,
+    /// although it was set up to.
+    pub(crate) fn failover_problems(&self) -> Vec<ShopProblem> {
+        let of_node = |node: &Node| {
+            let Member { id, region, .. } = &node.member;
+            let detail = match &node.alarm {
+                Some(alarm) => alarm.clone(),
+                None if node.is_healthy || self.awaits_leader(node) => return None,
+                None if node.responds => format!("node {id} in {region} lags"),
+                None => format!("node {id} in {region} does not respond"),
+            };
+            Some(node_problem(*id, &detail))
+        };
+        let of_postgres = self.failover.iter();
+        let of_postgres = of_postgres.flat_map(|failover| self.postgres_problems(failover));
+        let of_nodes = self.nodes.iter().filter_map(of_node);
+        of_postgres.chain(of_nodes).collect()
+    }
+
+    fn postgres_problems(&self, failover: &Failover) -> Vec<ShopProblem> {
+        // Patroni may just be slow to answer, so `orders` has to miss the primary too.
+        let mut reports = self.placement.reports.iter();
+        let is_missed = !self.overview.has_database || reports.any(|of| of.database.is_none());
+        let lacks_primary = is_missed && !failover.has_primary;
+        let mut problems = Vec::new();
+        let effect = match failover.promotes() {
+            Some(standby) if lacks_primary => {
+                let effect = "PostgreSQL is failing over";
+                let when = match failover.healthy_etcd.is_empty() {
+                    true => "once etcd has elected a leader",
+                    false => "by itself",
+                };
+                let detail = format!("the primary is gone, and {standby} takes over {when}");
+                let problem = ShopProblem::new("failing_over", effect, detail, "postgres-loss");
+                problems.push(problem);
+                NO_RESERVE
+            }
+            None if lacks_primary => "PostgreSQL cannot fail over",
+            _ => NO_RESERVE,
+        };
+        let mut add = |code, detail: &str| {
             problems.push(ShopProblem::new(code, effect, detail, "standby"));
         };
         let mut regions = self.regions().into_iter();
         if regions.any(|region| self.lacks_etcd_without(region)) {
             let healthy = failover.healthy_etcd.len();
             let all = failover.etcd_voters;
-            add(
-                "etcd",
-                format!(
-                    "etcd has {healthy} healthy members of {all}, and no quorum after the loss of one"
-                ),
-            );
+            let quorum = all / 2 + 1;
+            let detail = format!("etcd has {healthy} healthy members of {all}, and needs {quorum}");
+            add("etcd", &detail);
         }
         if failover.is_paused {
             let detail = "Patroni is paused; run `patronictl resume`";
-            add("patroni_paused", detail.to_owned());
+            add("patroni_paused", detail);
         }
         let mut standbys = self.overview.standbys.iter();
-        if self.overview.has_database && !standbys.any(|standby| standby.is_synchronous) {
-            add("no_standby", "it has no synchronous standby".to_owned());
+        let lacks_standby = match lacks_primary {
+            true => failover.successor.is_none(),
+            false => self.overview.has_database && !standbys.any(|standby| standby.is_synchronous),
+        };
+        if lacks_standby {
+            add("no_standby", "it has no synchronous standby");
         }
         problems
     }
@@ -270,6 +319,7 @@ mod tests {
                 address: String::new(),
                 role: MemberRole::Voter,
             },
+            responds: true,
             is_healthy: true,
             alarm: None,
         };
@@ -297,7 +347,7 @@ mod tests {
         whole.failover = Some(Failover {
             etcd_voters: 3,
             healthy_etcd: ["eu", "us", "ap"].map(str::to_owned).into(),
-            is_paused: false,
+            ..Failover::default()
         });
         let evacuation = |state: &State| {
             let checked = state.check_etcd_without("eu");
@@ -330,6 +380,8 @@ mod tests {
             etcd_voters: 3,
             healthy_etcd: ["eu", "us"].map(str::to_owned).into(),
             is_paused: true,
+            has_primary: true,
+            ..Failover::default()
         });
         state.placement.reports = vec![Report::default()];
         let mut all = problems(&state.placement.reports, &[], 0);
@@ -337,8 +389,52 @@ mod tests {
         all.push(ShopProblem::no_leader("the inventory has no leader"));
         all.extend(state.failover_problems());
         let codes = Vec::from_iter(state.unreported(all, 0).into_iter().map(|one| one.code));
-        let expected = ["inventory_node:3", "etcd", "patroni_paused", "no_standby"];
+        let expected = ["etcd", "patroni_paused", "no_standby", "inventory_node:3"];
         assert_eq!(codes, expected);
+    }
+
+    #[test]
+    fn a_failover_under_way_differs_from_a_missing_reserve_and_from_a_refused_failover() {
+        let effects = |change: fn(&mut Failover)| {
+            let mut failover = Failover {
+                etcd_voters: 3,
+                healthy_etcd: ["us", "ap"].map(str::to_owned).into(),
+                responding_etcd: 2,
+                successor: Some("postgres-us".to_owned()),
+                ..Failover::default()
+            };
+            change(&mut failover);
+            let state = State {
+                overview: Overview::default(),
+                failover: Some(failover),
+                ..state()
+            };
+            let problems = state.failover_problems().into_iter();
+            Vec::from_iter(problems.map(|problem| problem.effect))
+        };
+        let failing_over = ["PostgreSQL is failing over", NO_RESERVE];
+        assert_eq!(effects(|_| ()), failing_over);
+        assert_eq!(effects(|of| of.healthy_etcd.clear()), failing_over);
+        assert_eq!(effects(|of| of.has_primary = true), [NO_RESERVE]);
+        let refused = "PostgreSQL cannot fail over";
+        assert_eq!(effects(|of| of.is_paused = true), [refused; 2]);
+        assert_eq!(effects(|of| of.successor = None), [refused; 2]);
+        assert_eq!(effects(|of| of.responding_etcd = 1), [refused]);
+    }
+
+    #[test]
+    fn during_an_election_only_the_silent_node_is_a_problem() {
+        let mut state = state();
+        state.leader = None;
+        state.nodes[0].responds = false;
+        for node in &mut state.nodes {
+            node.is_healthy = false;
+        }
+        let details = Vec::from_iter(state.failover_problems().into_iter().map(|of| of.detail));
+        assert_eq!(details, ["node 1 in eu does not respond"]);
+        assert!(state.no_leader().detail.contains("they fail over"));
+        state.nodes[1].responds = false;
+        assert!(state.no_leader().detail.contains("too few"));
     }
 
     #[test]

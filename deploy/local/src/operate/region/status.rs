@@ -45,6 +45,7 @@ impl<'a> Row<'a> {
                 _ if state.leader.as_deref() == Some(region) => "leader",
                 _ if state.healthy_voter_in(region).is_some() => "follower",
                 Some(node) if node.is_healthy => "learner",
+                Some(node) if state.awaits_leader(node) => "no leader",
                 Some(_) => "down",
             },
             postgres: match state.standby_in(region) {
