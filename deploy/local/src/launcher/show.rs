@@ -203,8 +203,20 @@ pub(crate) fn print_ready(dir: &TopologyDir, topology: &Topology, programs: &Pro
             url(mailbox)
         ));
     }
-    if let Some(dashboard) = topology.http_of(ProcessKind::Admin).first() {
-        print_dashboard(topology, programs, &url(dashboard));
+    let mut dashboards = topology
+        .processes
+        .iter()
+        .filter(|process| process.kind == ProcessKind::Admin);
+    if let Some(first) = dashboards.next() {
+        print_dashboard(topology, programs, &url(&first.http));
+        for other in dashboards {
+            say(format_args!(
+                "  If {} is down, open it in {}: {}/operations",
+                first.region,
+                other.region,
+                url(&other.http)
+            ));
+        }
     }
 }
 
