@@ -10,15 +10,17 @@ use std::{
 use audit::conservation;
 use chaos::workload::{CheckoutResult, Journeys, Shopper};
 use deploy::{Payments, Spec};
+use deploy_api::ProcessKind;
 use local_servers::ensure_replication_installed;
 use serde_json::Value;
-use test_support::{Client, eventually, until};
+use test_support::{Client, eventually, saw, until};
 use tokio::task::spawn_blocking;
 use uuid::Uuid;
 
 use crate::{
-    running::{Running, text},
+    running::{Running, program, text},
     shop::if_success,
+    staff::api_key,
 };
 
 /// Number of shoppers who order while the region is down.
@@ -134,6 +136,52 @@ async fn no_order_is_lost_when_the_region_of_the_primary_fails() {
     running.kill("postgres-us").await;
     becomes(&running, "postgres-eu", "/primary").await;
     recorded(&running, &accepted).await;
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root, to install Patroni, etcd and HAProxy"]
+async fn region_status_and_operations_follow_a_failover() {
+    ensure_replication_installed(|text| eprintln!("{text}")).unwrap();
+    let spec = Spec::read(Some(Path::new("ha"))).unwrap();
+    let running = Running::start(spec.with_links()).await;
+    let topology = running.topology();
+    let cookie = format!("staff={}", api_key(&running).await);
+    let dashboards = topology.http_of(ProcessKind::Admin);
+    let [eu, us] = [0, 1].map(|at| Client::new(&dashboards[at]).with_header("cookie", &cookie));
+    eu.get("/").await.expect(200);
+    let port = running.admin_port(topology.process("admin-us").unwrap());
+    until("us to hear of the session", async || {
+        port.get("/metrics").await.text.contains("/peer/session")
+    })
+    .await;
+    let status = || {
+        let mut deploy = program("deploy");
+        deploy.args(["region", "status", "--name", &topology.name]);
+        let said = saw(text(&deploy.output().unwrap()));
+        assert!(!said.contains("cannot fail over"), "{said}");
+        assert!(!said.contains("in us does not respond"), "{said}");
+        said
+    };
+    becomes(&running, "postgres-us", "/sync").await;
+    until("a healthy shop", async || !status().contains("Problem")).await;
+
+    running.kill_all(of_region(&running, "eu")).await;
+    let (page, ()) = tokio::join!(
+        async { us.get("/operations").await },
+        until("the failover", async || status()
+            .contains("PostgreSQL is failing over")),
+    );
+    page.expect(200).has("<h1>Operations");
+    until("its end", async || {
+        let said = status();
+        said.contains("could not survive another loss") && !said.contains("is failing over")
+    })
+    .await;
+    until("the summary", async || {
+        let page = saw(us.get("/operations").await.text);
+        page.contains("Region eu is down or cut off. ap and us are selling. The shop could not")
+    })
+    .await;
 }
 
 async fn far_apart(payments: Payments) -> Running {
