@@ -5,7 +5,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use deploy_api::Topology;
+use deploy_api::{NO_REGION, Topology};
 use serde::{Deserialize, Serialize};
 
 use crate::verdict::Verdict;
@@ -381,6 +381,7 @@ pub fn describe(topology: &Topology) -> String {
         .processes
         .iter()
         .map(|process| process.region.as_str())
+        .filter(|region| *region != NO_REGION)
         .collect();
     let regions: Vec<&str> = regions.into_iter().collect();
     format!(

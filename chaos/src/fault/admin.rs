@@ -1,7 +1,27 @@
 //! Requests to inventory nodes that only experiments send.
 
+use std::time::Duration;
+
 use anyhow::{Context, ensure};
-use inventory_api::{AdminClient, MemberRole};
+use deploy_api::{ProcessKind, Topology};
+use futures_util::{StreamExt, stream::FuturesUnordered};
+use inventory_api::{AdminClient, ClusterView, MemberRole};
+use tokio::time::sleep;
+
+/// A new connection to another continent takes this much longer than one to the nearest node.
+const LATE_VIEW: Duration = Duration::from_millis(700);
+
+/// The newest view of the nodes that respond promptly. Waiting for a paused one would delay the next
+/// fault by seconds.
+pub(super) async fn prompt_view(admin: &AdminClient, topology: &Topology) -> Option<ClusterView> {
+    let nodes = topology.http_of(ProcessKind::Inventory);
+    let asked = FuturesUnordered::from_iter(nodes.iter().map(|node| admin.view_of(node)));
+    let mut views = asked.filter_map(|view| std::future::ready(view.ok()));
+    let first = views.next().await?;
+    let others: Vec<ClusterView> = views.take_until(sleep(LATE_VIEW)).collect().await;
+    let all = others.into_iter().chain([first]);
+    all.max_by_key(|view| (view.leader.is_some(), view.term, view.applied_index))
+}
 
 /// Commits an entry while the member at address `of` has no vote. Returns the entry's index and the
 /// number of voters.

@@ -19,6 +19,7 @@ use tokio::{
 };
 
 use super::{
+    admin::prompt_view,
     announcement::{Announcement, describe},
     kind::{Entry, Fault},
     partition::ShapeError,
@@ -213,21 +214,22 @@ impl Injector {
 
     /// The current processes, links, leader and primary.
     pub async fn snapshot(&self) -> anyhow::Result<Snapshot> {
-        let (topology, primary, view) = match &self.backend {
+        let topology = self.topology().await?;
+        let view = prompt_view(&self.admin, &topology);
+        let (primary, view, topology) = match &self.backend {
             Backend::Launcher(_) => {
-                let topology = self.topology().await?;
-                let (primary, view) = tokio::join!(primary::find(&topology), self.admin.view());
-                (topology, primary, view)
+                let (primary, view) = tokio::join!(primary::find(&topology), view);
+                (primary, view, topology.clone())
             }
-            Backend::Site(site) => (site.with_targets(), site.primary(), self.admin.view().await),
+            Backend::Site(site) => (site.primary(), view.await, site.with_targets()),
         };
         let snapshot = match view {
-            Ok(view) => {
+            Some(view) => {
                 let voters = Vec::from_iter(view.voters().map(|member| member.address.clone()));
                 let leader = view.leader.map(|leader| (leader.address, view.term));
                 Snapshot::of(topology, leader).with_voters(&voters)
             }
-            Err(_) => Snapshot::of(topology, None),
+            None => Snapshot::of(topology, None),
         };
         let announced = self.announced();
         let faulty = announced.iter().flat_map(|of| of.fault.targets());

@@ -14,7 +14,7 @@ use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
 use super::{
-    admin::decided_without,
+    admin::{decided_without, prompt_view},
     injector::Injector,
     plan::{Action, LinkCondition},
     probe::{ProbeResult, probe},
@@ -87,7 +87,7 @@ pub(super) struct Baseline {
 }
 
 async fn leader(injector: &Injector) -> Option<(String, u64)> {
-    let view = injector.admin().view().await.ok()?;
+    let view = prompt_view(injector.admin(), &injector.topology().await.ok()?).await?;
     Some((view.leader?.address, view.term))
 }
 
@@ -127,7 +127,10 @@ impl Baseline {
             });
             answered.extend(join_all(probes).await.into_iter().flatten());
         }
-        let leader = leader(injector).await;
+        let leader = match action {
+            Action::Transfer { .. } => leader(injector).await,
+            _ => None,
+        };
         Ok(Self {
             pids,
             leader,

@@ -114,27 +114,39 @@ pub(super) fn timeline(run: &Run, regions: &Regions) -> String {
         svg,
         "<title id=\"timeline-title\">Checkouts, latency and leader over {seconds} seconds; faults are shaded</title>"
     );
-    for fault in &run.faults {
+    for (nth, fault) in run.faults.iter().enumerate() {
         let from = axis.x(fault.from_ms as f64);
         let to = axis.x(fault.to_ms.unwrap_or(run.length_ms) as f64);
         let width = (to - from).max(2.0);
         let bottom = height - 20.0;
         let _ = write!(
             svg,
-            "<rect class=\"fault\" x=\"{from:.1}\" y=\"16\" width=\"{width:.1}\" height=\"{:.1}\"/>",
-            bottom - 16.0
+            "<rect class=\"fault\" x=\"{from:.1}\" y=\"16\" width=\"{width:.1}\" height=\"{:.1}\"><title>{}</title></rect>",
+            bottom - 16.0,
+            escape(&fault.label())
         );
+        let next = run.faults.get(nth + 1);
+        let room = next.map_or(WIDTH, |next| axis.x(next.from_ms as f64)) - from;
+        let labels = [fault.label(), fault.name.clone()];
+        let Some(label) = labels.into_iter().find(|label| fits(label, room)) else {
+            continue;
+        };
         let _ = write!(
             svg,
             "<text class=\"fault-name\" x=\"{:.1}\" y=\"12\">{}</text>",
             from + 2.0,
-            escape(&fault.label())
+            escape(&label)
         );
     }
     svg.push_str(&panels);
     ticks(&mut svg, &axis, height - 4.0);
     svg.push_str("</svg>");
     svg
+}
+
+/// A letter needs about 7 units.
+fn fits(text: &str, width: f64) -> bool {
+    width > 6.0 + text.len() as f64 * 7.0
 }
 
 fn points(run: &Run, axis: &Axis) -> BTreeMap<u64, Second> {
@@ -351,10 +363,9 @@ fn strip(svg: &mut String, title: &str, tenures: &[Tenure<'_>], axis: &Axis, top
             "<rect class=\"leader {class}\" x=\"{from:.1}\" y=\"{top:.1}\" width=\"{width:.1}\" height=\"{STRIP}\">"
         );
         let _ = write!(svg, "<title>{}</title></rect>", escape(text));
-        // A letter needs about 7 units.
         let short = holder.and_then(|name| name.rsplit('-').next());
         let mut labels = [Some(text.as_str()), short].into_iter().flatten();
-        if let Some(text) = labels.find(|text| width > 6.0 + text.len() as f64 * 7.0) {
+        if let Some(text) = labels.find(|text| fits(text, width)) {
             let _ = write!(
                 svg,
                 "<text class=\"leader-name\" x=\"{:.1}\" y=\"{:.1}\">{}</text>",

@@ -155,22 +155,25 @@ impl<'a> Dealer<'a> {
         let (entry, sets) = deck.deal(&mut self.random)?;
         // The leader matters most, so it gets each single fault first.
         let is_for_leader = !overlaps && deck.shuffles == 1;
+        // One wrong clock is outvoted, so overlapping faults begin with most clocks.
+        let is_for_majority = overlaps && deck.shuffles == 1 && entry.name == "clock.skew";
         let set = sets.choose(&mut self.random)?.to_vec();
         let parameters = set
             .iter()
             .map(|(name, value)| ((*name).to_owned(), (*value).to_owned()));
         let parameters = parameters.collect();
         (0..ATTEMPTS).find_map(|attempt| {
-            let target = match is_for_leader && attempt == 0 {
-                true => "leader".to_owned(),
-                false => self.target(overlaps)?,
+            let target = match attempt {
+                0 if is_for_leader => "leader".to_owned(),
+                0 if is_for_majority => "follower".to_owned(),
+                _ => self.target(overlaps)?,
             };
             let mut pick = Pick::new(entry, &parameters, target.parse().ok()?, None).ok()?;
             let has_peer =
                 !is_for_leader && pick.fault.takes_peer() && self.random.random_bool(0.3);
             let peer = has_peer.then(|| self.process(true)).flatten();
             pick.peer = peer.as_ref().and_then(|peer| peer.parse().ok());
-            let restarts_many = pick.fault == Fault::RollingRestart && target.contains([':', '(']);
+            let restarts_many = pick.fault == Fault::RollingRestart && target.contains(':');
             let is_fine =
                 !restarts_many && (target != "everything" || entry.name == "disk.power-cut");
             (is_fine && (self.is_possible)(&pick)).then(|| Step {
@@ -185,7 +188,7 @@ impl<'a> Dealer<'a> {
 
     /// Names, not `random(...)`, so that a step keeps its target when others are dropped.
     fn target(&mut self, overlaps: bool) -> Option<String> {
-        match self.random.random_range(0..20) {
+        match self.random.random_range(0..24) {
             0..4 => Some("leader".to_owned()),
             4..9 => self.process(true),
             9..11 => Some("primary".to_owned()),
@@ -194,6 +197,7 @@ impl<'a> Dealer<'a> {
                 self.snapshot.regions().choose(&mut self.random)?
             )),
             14 if overlaps => Some("everything".to_owned()),
+            15 | 16 if overlaps => Some("follower".to_owned()),
             _ => self.process(false),
         }
     }
