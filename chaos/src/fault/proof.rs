@@ -113,7 +113,11 @@ impl Baseline {
                     ))
                 });
             let probes = probes.map(async |(name, address, condition, length)| {
-                let fast = length + condition.round_trip();
+                // Only a fault that adds latency is compared with the time before.
+                let fast = match condition.round_trip() {
+                    Duration::ZERO => Duration::MAX,
+                    added => length + added,
+                };
                 match fastest_probe(&address, PROBE_TIMEOUT, PROBES_BEFORE, fast).await {
                     ProbeResult::Answer(took) => Some(ProbedLink {
                         name,
