@@ -120,6 +120,7 @@ impl Case {
             unread: None,
         };
         let orchestrated = Orchestrated {
+            mishandled: Vec::new(),
             faults: vec![Fault {
                 from_ms: 2_000,
                 to_ms: Some(2_500),

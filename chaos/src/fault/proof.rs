@@ -413,7 +413,11 @@ async fn links(
     }
     let probes = before.answered.iter().map(async |link| {
         let limit = PROBE_TIMEOUT + ROUND_TRIPS * (link.length + link.condition.round_trip());
-        let result = fastest_probe(&link.address, limit, PROBES, Duration::ZERO).await;
+        let mut result = fastest_probe(&link.address, limit, PROBES, Duration::ZERO).await;
+        if link.condition.refuse && result == ProbeResult::Reset {
+            // The connection was in the queue of the port while that closed.
+            result = probe(&link.address, limit).await;
+        }
         check_link(result, link)
             .map(|what| format!("{} {what}", link.name))
             .map_err(|why| format!("{} {why}", link.name))

@@ -238,7 +238,6 @@ address = "127.0.0.1:7000"
                 "[driver]\nbuiltin = 'nomad'",
                 "compose, kubernetes or systemd",
             ),
-            ("[driver.faults.'disk.full']", "`process.kill`"),
             ("[driver.faults.'process.kill']\ninject = ':'", "`verify`"),
         ] {
             let why = refusal(&format!("{SMALLEST}{more}"));

@@ -2,15 +2,10 @@
 
 use std::ffi::{c_int, c_long, c_void};
 
-use crate::{real::real_if_known, switch::Switch};
-
-/// `struct timespec` or `struct timeval`.
-#[repr(C)]
-#[derive(Default)]
-pub(crate) struct Time {
-    seconds: i64,
-    fraction: i64,
-}
+use crate::{
+    real::{Time, real_if_known},
+    switch::Switch,
+};
 
 unsafe extern "C" {
     fn syscall(number: c_long, ...) -> c_long;

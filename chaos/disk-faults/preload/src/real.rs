@@ -5,7 +5,13 @@ use std::{
     sync::OnceLock,
 };
 
-use crate::clock::Time;
+/// `struct timespec` or `struct timeval`.
+#[repr(C)]
+#[derive(Default)]
+pub(crate) struct Time {
+    pub(crate) seconds: i64,
+    pub(crate) fraction: i64,
+}
 
 /// `struct iovec` of readv(2).
 #[repr(C)]

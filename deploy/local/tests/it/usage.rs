@@ -30,7 +30,17 @@ fn wrong_files_are_reported_by_line() {
         [[step]]\nat = \"0s\"\nfault = \"process.kil\"\ntarget = \"leader\"\nfor = \"4s\"\n\
         [expect]\ninvariants = [\"no_oversell\"]\n";
     let experiment = written(folder.path(), "bad.toml", experiment);
+    let site = "name = 'shop'\ncredentials.inventory_plaintext = true\n\
+        databases.orders.url = 'postgres://orders@127.0.0.1/orders'\n\
+        process = [{ kind = 'inventory', region = 'eu', address = '127.0.0.1:1' }]\n\
+        driver.faults.'process.nap' = { inject = ':', verify = ':', heal = ':' }";
+    let site = written(folder.path(), "site.toml", site);
     answers(&[
+        (
+            &["heal", "--site", &site],
+            1,
+            "unknown fault \"process.nap\"",
+        ),
         (&["run", &experiment], 2, "bad.toml:11:9: "),
         (&["run", &experiment], 2, "did you mean \"process.kill\"?"),
         (&["run", "nothing.toml"], 2, "cannot read nothing.toml"),
@@ -44,7 +54,7 @@ fn wrong_arguments_are_reported() {
         (&["run", "leader-loss", "--region", "eu"], 2, "region"),
         (
             &["run", "leader-loss", "--name", "no-such-topology"],
-            1,
+            3,
             "cargo deploy up",
         ),
         (&["run"], 0, "region-partition"),
