@@ -43,13 +43,14 @@ const WITHOUT_SHOP: [&str; 26] = [
 ];
 
 /// These would change or break the shop, or need a real one. Other tests run them with a shop.
-const OF_LAUNCHER: [&str; 20] = [
+const OF_LAUNCHER: [&str; 21] = [
     "backup",
     "chaos heal",
     "chaos inject process.kill --target leader --for 1s",
     "chaos journeys",
     "chaos live",
     "chaos run leader-loss",
+    "chaos search",
     "chaos status",
     "chaos watch",
     "doctor",
