@@ -9,7 +9,7 @@ const METRIC: &str =
 /// Folders and guides with queries or tables of metrics.
 const GUIDES: [&str; 5] = [
     // Its examples name parameters of an experiment, which look like metrics.
-    "--exclude=drills.md",
+    "--exclude=experiments.md",
     "deploy/observability",
     "docs/runbooks",
     "docs/operate",
