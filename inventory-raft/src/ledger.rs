@@ -33,8 +33,8 @@ mod stored_outcome;
 mod stored_reservation;
 mod table;
 
+pub use command::{Attempt, COMMAND_SET, Checkout, Command, Entry, Intent, Line, LogTime, Setting};
 pub(crate) use command::{CHECKOUT_SET, OLDEST_PEER_SET};
-pub use command::{COMMAND_SET, Checkout, Command, Entry, Intent, Line, LogTime, Setting};
 pub use few::{Few, Versions};
 pub use history::{Movement, RetainedVersions};
 pub use kept_memos::MAX_KEPT_BYTES;

@@ -2,6 +2,7 @@
 //! membership, and the choice of the leader.
 
 mod append_stream;
+mod attempts;
 mod change_feed;
 mod checkpointer;
 mod compaction;
@@ -9,6 +10,8 @@ mod condition;
 #[cfg(test)]
 mod conformance;
 mod consistency_check;
+mod contacts;
+mod early_commit;
 mod election_timeout;
 mod health;
 mod heartbeat_stream;
@@ -27,26 +30,30 @@ mod progress;
 mod quorum_contact;
 mod region_reports;
 mod snapshot_transfer;
+mod starvation;
 mod state_machine;
 mod view;
 mod wire;
 
+pub(crate) use attempts::Decided;
 pub(crate) use compaction::Compaction;
 pub(crate) use condition::OwnCondition;
+#[cfg(feature = "simulation")]
+pub use early_commit::mutant::Mutant;
 pub(crate) use members::{Change, MemberError};
 pub(crate) use membership_repair::MembershipRepair;
-pub(crate) use node::{RaftConfig, RaftNode, ReadError, SubmitError};
+pub(crate) use node::{PROPOSAL_TIMEOUT, RaftConfig, RaftNode, ReadError, SubmitError};
 pub(crate) use preferred_leader::PreferredLeader;
 pub(crate) use state_machine::SharedState;
 pub(crate) use view::View;
 #[cfg(feature = "simulation")]
 pub(crate) use {
-    append_stream::{TimedRequest, Unanswered, answers, begun, request_body, serve},
+    append_stream::{Unanswered, answers, begun, request_body, serve},
+    contacts::Contacts,
     network::{PeerServer, unreachable_peer},
-    node::Contacts,
     peer_auth::Sender,
     peer_reports::Report,
     snapshot_transfer::SnapshotTransfer,
     state_machine::SnapshotOf,
-    wire::{Answer, Candidacy},
+    wire::{Answer, Candidacy, TimedRequest},
 };

@@ -132,17 +132,23 @@ pub(crate) struct Duties {
 
 impl Duties {
     /// Never returns.
-    pub(crate) async fn run(mut self, node: Arc<RaftNode>, batcher: Batcher, readiness: Readiness) {
-        let job =
-            Jobs::new(&readiness).register("expiry", "expired reservations still hold their units");
-        let mut tick = tokio::time::interval(TICK);
-        tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    pub(crate) async fn run(self, node: Arc<RaftNode>, batcher: Batcher, readiness: Readiness) {
+        // A leader that cannot commit waits seconds for each expiry, and must hand over meanwhile.
+        tokio::join!(
+            biased;
+            self.watch(&node, &batcher, &readiness),
+            expire_holds(&node, &batcher, &readiness),
+        );
+    }
+
+    async fn watch(mut self, node: &RaftNode, batcher: &Batcher, readiness: &Readiness) {
+        let mut tick = ticks();
         loop {
             tick.tick().await;
-            self.replay.step(&node).await;
-            self.repair.step(&node).await;
-            self.preferred_leader.step(&node).await;
-            self.compaction.step(&node).await;
+            self.replay.step(node).await;
+            self.repair.step(node).await;
+            self.preferred_leader.step(node).await;
+            self.compaction.step(node).await;
             let view = node.view();
             metrics::gauge!("inventory_has_leader").set(if node.leader().is_some() {
                 1.0
@@ -161,16 +167,31 @@ impl Duties {
                 .map(|_| ())
                 .ok_or_else(|| "the node knows no leader".to_owned());
             readiness.set("raft", leader.and_then(|()| self.replay.state()));
-            let expire = if node.is_leader() {
-                node.shared.read().inventory.expire_due(node.log_time())
-            } else {
-                Vec::new()
-            };
-            if expire.is_empty() {
-                job.succeeded();
-            } else {
-                job.note(batcher.submit(expire).await);
-            }
+        }
+    }
+}
+
+fn ticks() -> tokio::time::Interval {
+    let mut tick = tokio::time::interval(TICK);
+    tick.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);
+    tick
+}
+
+async fn expire_holds(node: &RaftNode, batcher: &Batcher, readiness: &Readiness) {
+    let job =
+        Jobs::new(readiness).register("expiry", "expired reservations still hold their units");
+    let mut tick = ticks();
+    loop {
+        tick.tick().await;
+        let expire = if node.is_leader() {
+            node.shared.read().inventory.expire_due(node.log_time())
+        } else {
+            Vec::new()
+        };
+        if expire.is_empty() {
+            job.succeeded();
+        } else {
+            job.note(batcher.submit(expire).await);
         }
     }
 }

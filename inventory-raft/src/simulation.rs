@@ -15,13 +15,15 @@ use std::{
 
 use bytes::Bytes;
 pub use interface::{
-    AppliedEntry, ApplyObserver, Chunks, Files, Journal, Network, Position, Rpc, StoredVote, Synced,
+    AppliedEntry, ApplyObserver, Chunks, Files, Journal, Network, Position, Rpc, StoredVote,
+    Synced, Voters, WrittenEntry,
 };
 use inventory_api::{MemberRole, NodeState};
 use openraft::{EntryPayload, async_runtime::WatchReceiver};
 use storefront_service::Readiness;
 use tokio::runtime::Handle;
 
+pub use crate::raft::Mutant;
 use crate::{
     clock,
     ledger::{Command, Inventory, LogTime, Outcome},
@@ -157,7 +159,9 @@ impl Node {
         let shared = Arc::new(SharedState::new(newest_snapshot(&snapshots).map_err(text)?));
         let observer =
             move |entry: &LogEntry, commands: &[_], applied: &Applied, outcomes: &[_]| {
-                let (position, content) = log::identify(entry);
+                let WrittenEntry {
+                    position, content, ..
+                } = log::identify(entry);
                 let time = if let EntryPayload::Normal(batch) = &entry.payload {
                     batch.time
                 } else {
@@ -170,6 +174,7 @@ impl Node {
                     time,
                     commands,
                     outcomes,
+                    voters: applied.membership.get_joint_config(),
                     inventory: &applied.inventory,
                 });
             };

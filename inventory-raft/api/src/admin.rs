@@ -1,6 +1,6 @@
 //! The admin API below `/admin/v1`.
 
-use std::fmt;
+use std::{collections::BTreeMap, fmt};
 
 use serde::{Deserialize, Serialize};
 use storefront_failover::ShopProblem;
@@ -29,6 +29,9 @@ pub struct NodeStatus {
     /// Free bytes on the disk.
     pub free_bytes: u64,
     pub alarms: Vec<Alarm>,
+    /// The shortest of the last round trips to each other member that responds, by its id.
+    #[serde(default)]
+    pub round_trips_ms: BTreeMap<u64, u64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize, ToSchema)]
@@ -48,8 +51,8 @@ pub enum AlarmKind {
     /// A voter makes no progress, its disk hangs, or most voters cannot connect to it. Other nodes raise
     /// this alarm for it, too.
     Unhealthy,
-    /// A voter still counts for a quorum, but has a wrong clock, is nearly full, or cannot connect to
-    /// a quorum itself. Other nodes raise this alarm for it, too.
+    /// A voter still counts for a quorum, but has a wrong clock, is nearly full, cannot connect to a
+    /// quorum itself, or could not replicate as the leader. Other nodes raise this alarm for it, too.
     UnfitToLead,
     /// Most clocks were ahead. The ledger's clock never goes back, so it runs slowly until they reach it.
     LedgerClockAhead,

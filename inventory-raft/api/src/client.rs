@@ -6,6 +6,7 @@
 mod admin;
 mod call;
 mod checkouts;
+mod early_answer;
 mod open;
 mod recovery;
 mod stream_age;
@@ -23,7 +24,7 @@ use storefront_tls::{
     keep_resolved,
 };
 use storefront_types::{CallContext, Page, Problem, ProblemType, ReservationId, Sku};
-use tokio::time::timeout;
+use tokio::{sync::Semaphore, time::timeout};
 
 use crate::{
     AcknowledgeRequest, AdjustRequest, BatchRequest, BatchResponse, ClusterView, Consistency,
@@ -74,6 +75,8 @@ pub struct InventoryClient {
     members: Arc<Members>,
     deadline: Duration,
     witness: Option<Arc<Witness>>,
+    /// One permit for each open request for an early answer.
+    early_requests: Arc<Semaphore>,
 }
 
 type Called<T> = Result<T, ClientError>;
@@ -88,6 +91,7 @@ impl InventoryClient {
             members: Arc::new(Members::new(addresses)),
             deadline: DEFAULT_DEADLINE,
             witness: None,
+            early_requests: Arc::new(Semaphore::new(early_answer::MAX_REQUESTS)),
         }
     }
 

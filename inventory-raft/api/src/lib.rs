@@ -52,6 +52,7 @@ pub mod paths {
     pub const RESERVATION: &str = "/v1/reservations/{id}";
     pub const RESERVATION_LOOKUP: &str = "/v1/reservation-lookup";
     pub const CHECKOUTS: &str = "/v1/checkouts";
+    pub const CHECKOUTS_ATTEMPT: &str = "/v1/checkouts/{attempt}";
     pub const CHECKOUT_LOOKUP: &str = "/v1/checkout-lookup";
     pub const SHELVES: &str = "/v1/shelves";
     pub const EXTEND: &str = "/v1/reservations/{id}/extend";
@@ -61,6 +62,7 @@ pub mod paths {
     pub const LEDGER: &str = "/v1/ledger/{sku}";
     pub const MOVEMENTS: &str = "/v1/movements";
     pub const BATCH: &str = "/v1/batch";
+    pub const BATCH_ATTEMPT: &str = "/v1/batch/{attempt}";
     pub const CHANGES: &str = "/v1/changes";
     pub const CLUSTER: &str = "/v1/cluster";
 
@@ -95,3 +97,7 @@ pub const LEADER_HEADER: HeaderName = HeaderName::from_static("inventory-leader"
 /// The term of the leader, as a decimal number. A leader with a higher term replaces one with a
 /// lower term.
 pub const TERM_HEADER: HeaderName = HeaderName::from_static("inventory-term");
+
+/// A random UUID for one request to [`paths::CHECKOUTS`] or [`paths::BATCH`]. With it, the client can ask a
+/// nearer node for the same response.
+pub const ATTEMPT_HEADER: HeaderName = HeaderName::from_static("inventory-attempt");

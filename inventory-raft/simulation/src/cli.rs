@@ -19,8 +19,7 @@ pub(crate) struct Cli {
     /// Number of first members: 3 or 5. By default, the seed decides.
     #[arg(long, value_parser = members)]
     pub(crate) nodes: Option<u64>,
-    /// Inject a bug: ack-before-sync, refusal-dropped, stale-read, vote-not-persisted or
-    /// sync-not-recorded.
+    /// Inject a bug, such as ack-before-sync. An unknown name lists all of them.
     #[arg(long)]
     pub(crate) bug: Option<Bug>,
     /// Print all events. With `RUST_LOG=openraft=info`, also print the logs of the nodes.

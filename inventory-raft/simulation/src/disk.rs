@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use inventory_raft::simulation::{Files, Journal, Position, StoredVote, Synced};
+use inventory_raft::simulation::{Files, Journal, Position, StoredVote, Synced, WrittenEntry};
 use tokio::{sync::mpsc, time::sleep};
 
 use crate::{damage, plan::Bug, rng::Rng, world::World};
@@ -28,10 +28,17 @@ struct Content {
     is_failing: bool,
     /// The sync mark of the first start.
     first_mark: Option<Vec<u8>>,
+    vote: Option<StoredVote>,
+    /// The last entry, if the leader that wrote it has sent it, and no sync has been asked for it.
+    acknowledges: Option<Position>,
     rng: Rng,
 }
 
 impl Content {
+    fn follows_writer_of(&self, entry: &Position) -> bool {
+        self.vote == Some((entry.term, entry.leader, true))
+    }
+
     fn synced_at(&self, time: Duration) -> u64 {
         let last = self.synced.iter().rfind(|(at, _)| *at <= time);
         last.map_or(0, |(_, end)| *end)
@@ -53,6 +60,8 @@ impl Disk {
             synced: Vec::new(),
             is_failing: false,
             first_mark: None,
+            vote: None,
+            acknowledges: None,
             rng,
         };
         Self {
@@ -119,14 +128,22 @@ impl Disk {
     }
 }
 
+/// A request to sync the log up to `end`.
+struct SyncRequest {
+    end: u64,
+    /// See [`Content::acknowledges`].
+    acknowledges: Option<Position>,
+    synced: Synced,
+}
+
 /// The disk of a running node.
 pub(crate) struct OpenDisk {
     disk: Disk,
-    queue: mpsc::Sender<(u64, Synced)>,
+    queue: mpsc::Sender<SyncRequest>,
 }
 
 impl Journal for OpenDisk {
-    fn opened(&self, vote: Option<StoredVote>) -> io::Result<()> {
+    fn opened(&self, vote: Option<StoredVote>, last: Option<Position>) -> io::Result<()> {
         let Disk { world, node, .. } = &self.disk;
         let files = self.disk.files()?;
         let end = damage::log_end(&files)?;
@@ -143,11 +160,24 @@ impl Journal for OpenDisk {
         content.synced = vec![(Duration::ZERO, end)];
         content.first_mark.get_or_insert(mark);
         content.is_open = true;
+        content.vote = vote;
+        content.acknowledges = None;
+        // A start syncs whatever the page cache has kept.
+        if let Some(last) = last.filter(|last| content.follows_writer_of(last)) {
+            world.state().commits.synced(*node, last);
+        }
         Ok(())
     }
 
-    fn appended(&self, entries: &[(Position, [u8; 32])]) {
+    fn voted(&self, vote: StoredVote) {
+        self.disk.content().vote = Some(vote);
+    }
+
+    fn appended(&self, entries: &[WrittenEntry]) {
         self.disk.world.written(self.disk.node, entries);
+        let mut content = self.disk.content();
+        let last = entries.last().map(|last| last.position);
+        content.acknowledges = last.filter(|last| content.follows_writer_of(last));
     }
 
     fn drops_votes(&self) -> bool {
@@ -161,14 +191,19 @@ impl Journal for OpenDisk {
         } else {
             synced
         };
-        if let Err(full) = self.queue.try_send((end, synced)) {
-            full.into_inner().1(Err(io::Error::other("too many syncs wait")));
+        let request = SyncRequest {
+            end,
+            acknowledges: self.disk.content().acknowledges.take(),
+            synced,
+        };
+        if let Err(full) = self.queue.try_send(request) {
+            (full.into_inner().synced)(Err(io::Error::other("too many syncs wait")));
         }
     }
 }
 
 /// Runs one sync at a time. Records that arrive in the meantime share the next one.
-async fn sync(disk: Disk, mut waiting: mpsc::Receiver<(u64, Synced)>) {
+async fn sync(disk: Disk, mut waiting: mpsc::Receiver<SyncRequest>) {
     let time = disk.world.plan.sync;
     let mut batch = Vec::new();
     while waiting.recv_many(&mut batch, QUEUE).await > 0 {
@@ -182,12 +217,20 @@ async fn sync(disk: Disk, mut waiting: mpsc::Receiver<(u64, Synced)>) {
             }
         };
         sleep(duration).await;
-        for (end, synced) in batch.drain(..) {
+        for SyncRequest {
+            end,
+            acknowledges,
+            synced,
+        } in batch.drain(..)
+        {
             if disk.is_failing() {
                 synced(Err(io::ErrorKind::StorageFull.into()));
             } else {
                 let now = turmoil::sim_elapsed().unwrap_or_default();
                 disk.content().synced.push((now, end));
+                if let Some(entry) = acknowledges {
+                    disk.world.state().commits.synced(disk.node, entry);
+                }
                 synced(Ok(()));
             }
         }

@@ -2,6 +2,8 @@
 
 use std::{str::FromStr, time::Duration};
 
+use inventory_raft::simulation::Mutant;
+
 use crate::rng::Rng;
 
 /// An injected bug of the software.
@@ -17,25 +19,54 @@ pub enum Bug {
     SyncNotRecorded,
     /// A node does not write its votes.
     VoteNotPersisted,
+    /// A wrong rule for early commits.
+    EarlyCommit(Mutant),
 }
 
 impl Bug {
-    pub const ALL: [Self; 5] = [
-        Self::AckBeforeSync,
-        Self::RefusalDropped,
-        Self::StaleRead,
-        Self::VoteNotPersisted,
-        Self::SyncNotRecorded,
+    const NAMES: [(Self, &str); 13] = [
+        (Self::AckBeforeSync, "ack-before-sync"),
+        (Self::RefusalDropped, "refusal-dropped"),
+        (Self::StaleRead, "stale-read"),
+        (Self::VoteNotPersisted, "vote-not-persisted"),
+        (Self::SyncNotRecorded, "sync-not-recorded"),
+        (
+            Self::EarlyCommit(Mutant::OfferBeforeSync),
+            "offer-before-sync",
+        ),
+        (
+            Self::EarlyCommit(Mutant::CommitBeforeSync),
+            "commit-before-sync",
+        ),
+        (
+            Self::EarlyCommit(Mutant::ReadIgnoresOffers),
+            "read-ignores-offers",
+        ),
+        (
+            Self::EarlyCommit(Mutant::OfferOfEarlierTerm),
+            "offer-of-earlier-term",
+        ),
+        (
+            Self::EarlyCommit(Mutant::OfferOutlivesLeader),
+            "offer-outlives-leader",
+        ),
+        (
+            Self::EarlyCommit(Mutant::OfferToLearner),
+            "offer-to-learner",
+        ),
+        (
+            Self::EarlyCommit(Mutant::OfferAmongManyVoters),
+            "offer-among-many-voters",
+        ),
+        (
+            Self::EarlyCommit(Mutant::OfferByOldMembership),
+            "offer-by-old-membership",
+        ),
     ];
 
     pub fn name(self) -> &'static str {
-        match self {
-            Self::AckBeforeSync => "ack-before-sync",
-            Self::RefusalDropped => "refusal-dropped",
-            Self::StaleRead => "stale-read",
-            Self::SyncNotRecorded => "sync-not-recorded",
-            Self::VoteNotPersisted => "vote-not-persisted",
-        }
+        let named = Self::NAMES.into_iter().find(|(bug, _)| *bug == self);
+        named.map_or("", |(_, name)| name)
     }
 }
 
@@ -43,10 +74,10 @@ impl FromStr for Bug {
     type Err = String;
 
     fn from_str(name: &str) -> Result<Self, String> {
-        let names = || Self::ALL.map(Self::name).join(", ");
-        Self::ALL
-            .into_iter()
-            .find(|bug| bug.name() == name)
+        let names = || Self::NAMES.map(|(_, name)| name).join(", ");
+        let named = Self::NAMES.into_iter().find(|(_, own)| *own == name);
+        named
+            .map(|(bug, _)| bug)
             .ok_or_else(|| format!("unknown bug. Available: {}", names()))
     }
 }

@@ -19,7 +19,7 @@ use crate::{
     entropy,
     faults::FaultInjector,
     host, operator,
-    plan::{Options, Plan},
+    plan::{Bug, Options, Plan},
     protocol,
     rng::Rng,
     world::{self, World},
@@ -89,6 +89,9 @@ fn watch_panics() {
 pub fn simulate(seed: u64, options: Options) -> std::io::Result<Report> {
     watch_panics();
     inventory_raft::simulation::simulate_clock(world::now);
+    if let Some(Bug::EarlyCommit(mutant)) = options.bug {
+        mutant.inject();
+    }
     let directory = tempfile::tempdir()?;
     let path = directory.path().to_owned();
     let run = move || {

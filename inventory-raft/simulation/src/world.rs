@@ -13,12 +13,12 @@ use std::{
 use inventory_api::NodeState;
 use inventory_raft::{
     ledger::{Command, LogTime, Outcome},
-    simulation::{AppliedEntry, Node, Position, StoredVote},
+    simulation::{AppliedEntry, Node, StoredVote, WrittenEntry},
 };
 use tokio::runtime::{Handle, Id};
 
 use crate::{
-    check::{History, Steps},
+    check::{Commits, History, Steps},
     plan::{Options, Plan},
     rng::Rng,
 };
@@ -83,6 +83,7 @@ pub(crate) struct State {
     pub(crate) trace: Trace,
     pub(crate) history: History,
     pub(crate) steps: Steps,
+    pub(crate) commits: Commits,
     /// For the hosts.
     pub(crate) rng: Rng,
     violation: Option<String>,
@@ -139,6 +140,7 @@ impl World {
             },
             history: History::default(),
             steps: Steps::default(),
+            commits: Commits::default(),
             rng,
             violation: None,
             is_stocked: false,
@@ -210,10 +212,14 @@ impl World {
             .note(at, &format_args!("n{node} applies {:?}", entry.position));
         let checked = state.steps.applied(node, entry);
         state.record(checked);
+        state.history.known = state.history.known.max(entry.position.index);
+        let checked = state.commits.applied(node, entry);
+        state.record(checked);
     }
 
-    pub(crate) fn written(&self, node: u64, entries: &[(Position, [u8; 32])]) {
+    pub(crate) fn written(&self, node: u64, entries: &[WrittenEntry]) {
         let mut state = self.state();
+        state.commits.written(entries);
         let checked = state.steps.written(node, entries);
         state.record(checked);
     }

@@ -24,9 +24,14 @@ pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
 }
 
 pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+    decode_prefix(bytes).map(|(value, _)| value)
+}
+
+/// Also returns the bytes after the value.
+pub(super) fn decode_prefix<T: DeserializeOwned>(bytes: &[u8]) -> Result<(T, &[u8]), CodecError> {
     match bytes.split_first() {
         None => Err(CodecError::Empty),
-        Some((&VALUE_VERSION, rest)) => Ok(postcard::from_bytes(rest)?),
+        Some((&VALUE_VERSION, rest)) => Ok(postcard::take_from_bytes(rest)?),
         Some((version, _)) => Err(CodecError::NewerVersion(*version)),
     }
 }

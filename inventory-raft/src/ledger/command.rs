@@ -1,6 +1,6 @@
 //! The content of log entries.
 
-use std::time::Duration;
+use std::{ops::Range, time::Duration};
 
 use bytes::Bytes;
 use inventory_api::{Correction, Terms};
@@ -269,10 +269,18 @@ impl Command {
     }
 }
 
+/// The commands of an entry that came in one request with an [id](inventory_api::ATTEMPT_HEADER). The
+/// ledger never sees it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempt {
+    pub id: Uuid,
+    pub commands: Range<usize>,
+}
+
 /// The commands of one log entry, with the leader's time.
 ///
 /// The log and the peers only pass the encoded commands on. Each node decodes them once, in
-/// `apply`.
+/// `apply`. Their [`Attempt`]s may follow them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Entry {
     pub time: LogTime,
@@ -281,9 +289,17 @@ pub struct Entry {
 
 impl Entry {
     pub fn new(time: LogTime, commands: &[Command]) -> Self {
+        Self::with_attempts(time, commands, &[])
+    }
+
+    pub fn with_attempts(time: LogTime, commands: &[Command], attempts: &[Attempt]) -> Self {
+        let encoded = match attempts {
+            [] => codec::encode(&commands),
+            _ => codec::encode(&(commands, attempts)),
+        };
         Self {
             time,
-            commands: codec::encode(&commands).into(),
+            commands: encoded.into(),
         }
     }
 
@@ -302,5 +318,13 @@ impl Entry {
     /// A newer release wrote the entry, or the entry is damaged.
     pub fn decode(&self) -> Result<Vec<Command>, CodecError> {
         codec::decode(&self.commands)
+    }
+
+    /// Like [`Self::decode`].
+    pub fn decode_with_attempts(&self) -> Result<(Vec<Command>, Vec<Attempt>), CodecError> {
+        Ok(match codec::decode_prefix(&self.commands)? {
+            (commands, []) => (commands, Vec::new()),
+            (commands, rest) => (commands, postcard::from_bytes(rest)?),
+        })
     }
 }

@@ -24,13 +24,13 @@ use futures_util::{
 };
 use openraft::{
     error::{RPCError, Unreachable},
-    raft::{AppendEntriesRequest, AppendError, AppendResult, ConflictHint},
+    raft::{AppendError, AppendResult, ConflictHint},
 };
 use postcard::{DeserializerError, UnexpectedEnd};
 use serde::Serialize;
 use tokio::{
     sync::Semaphore,
-    time::{Instant, timeout_at},
+    time::{Instant, sleep, timeout_at},
 };
 use tokio_util::{
     codec::{Encoder, FramedRead, LengthDelimitedCodec},
@@ -38,29 +38,25 @@ use tokio_util::{
 };
 
 use super::{
+    early_commit::{self, Offers},
     peer_auth::Sender,
     quorum_contact::QuorumContact,
     state_machine::{Raft, SharedState},
-    wire::Answer,
+    wire::{Answer, Request, TimedRequest},
 };
 use crate::storage::{Coded, LogId, TypeConfig, limits::MAX_MESSAGE_BYTES};
 
-/// Requests without a result. A follower that is up to date has about four entries and some
-/// heartbeats. The rest is for one that catches up.
-pub(super) const MAX_UNANSWERED: usize = 32;
+/// Requests without a result. A follower on another continent has up to 32 entries in flight, each with an
+/// offer and a committed index.
+pub(super) const MAX_UNANSWERED: usize = 96;
 
 /// Timeout for a result, as a multiple of the RPC timeout. A request may wait behind others or for
 /// a busy disk, and a retry would only add load.
 const ANSWER_TTLS: u32 = 10;
 
-/// Longest wait of a new committed index for entries that can carry it. openraft sends it at once,
-/// in a request without entries. While clients write, that would double the messages between the
-/// nodes. Clients do not wait for followers to learn the index.
+/// Longest wait of a new committed index, or of an offer, for entries that can carry it. Otherwise each
+/// would have a request of its own, which would triple the messages between the nodes while clients write.
 const COMMIT_DELAY: Duration = Duration::from_millis(1);
-
-pub(super) type Request = AppendEntriesRequest<TypeConfig>;
-/// A request, and when openraft made it.
-pub(crate) type TimedRequest = (Request, Instant);
 
 /// Refuses messages above [`MAX_MESSAGE_BYTES`] in both directions.
 fn codec() -> LengthDelimitedCodec {
@@ -118,10 +114,43 @@ fn decode_result(message: &[u8]) -> Decoded<AppendResult<TypeConfig>> {
     Ok(result)
 }
 
-/// A request, and for how many milliseconds its leader has had no contact with a quorum.
-fn decode_request(message: &[u8]) -> Decoded<(Request, Option<u64>)> {
-    let (Coded(request), rest) = postcard::take_from_bytes(message)?;
-    Ok((request, postcard::from_bytes(rest)?))
+/// A request, and what its leader adds to it.
+struct Received {
+    request: Request,
+    /// For how many milliseconds the leader has had no contact with a quorum.
+    age_ms: Option<u64>,
+    /// See [`early_commit`].
+    offer: Option<LogId>,
+}
+
+fn request_message(
+    request: Request,
+    age_ms: Option<u64>,
+    offer: Option<LogId>,
+) -> io::Result<Bytes> {
+    match offer {
+        Some(offer) => message(&(Coded(request), age_ms, Coded(offer))),
+        None => message(&(Coded(request), age_ms)),
+    }
+}
+
+fn decode_request(message: &[u8]) -> Decoded<Received> {
+    let ((Coded(request), age_ms), rest) = postcard::take_from_bytes(message)?;
+    let offer = (!rest.is_empty()).then(|| postcard::from_bytes::<Coded<LogId>>(rest));
+    Ok(Received {
+        request,
+        age_ms,
+        offer: offer.transpose()?.map(|Coded(offer)| offer),
+    })
+}
+
+/// A request without a result.
+struct Sent {
+    /// When openraft made it.
+    made: Instant,
+    at: Instant,
+    /// It only carries an offer, and openraft expects no result for it.
+    is_note: bool,
 }
 
 /// Requests to a peer that have no result yet.
@@ -129,8 +158,8 @@ fn decode_request(message: &[u8]) -> Decoded<(Request, Option<u64>)> {
 pub(crate) struct Unanswered {
     peer: u64,
     contact: QuorumContact,
-    /// When openraft made each request, and when this node sent it. The oldest is first.
-    sent: Arc<Mutex<VecDeque<(Instant, Instant)>>>,
+    /// The oldest is first.
+    sent: Arc<Mutex<VecDeque<Sent>>>,
     room: Arc<Semaphore>,
     /// The leader sends no further request.
     is_over: Arc<AtomicBool>,
@@ -148,21 +177,23 @@ impl Unanswered {
         }
     }
 
-    fn sent(&self) -> MutexGuard<'_, VecDeque<(Instant, Instant)>> {
+    fn sent(&self) -> MutexGuard<'_, VecDeque<Sent>> {
         self.sent.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// When this node sent the oldest request.
     fn oldest(&self) -> Option<Instant> {
-        self.sent().front().map(|(_, sent)| *sent)
+        self.sent().front().map(|sent| sent.at)
     }
 
-    fn answered(&self, is_accepted: bool) {
+    /// Returns true if the result belongs to a note.
+    fn answered(&self, is_accepted: bool) -> bool {
         let oldest = self.sent().pop_front();
-        if let Some((made, _)) = oldest.filter(|_| is_accepted) {
-            self.contact.record(self.peer, made);
+        if let Some(sent) = oldest.as_ref().filter(|_| is_accepted) {
+            self.contact.record(self.peer, sent.made);
         }
         self.room.add_permits(1);
+        oldest.is_some_and(|sent| sent.is_note)
     }
 }
 
@@ -197,31 +228,50 @@ async fn next_request(
     Some(next)
 }
 
-/// The body of the long HTTP request. It has one message for each request of [`begun`].
+/// The body of the long HTTP request. It has one message for each request of [`begun`], and one for each
+/// offer that none of them carries.
 pub(crate) fn request_body(
     requests: BoxStream<'static, TimedRequest>,
     unanswered: Unanswered,
+    offers: Offers,
 ) -> impl Stream<Item = io::Result<Bytes>> + Send + 'static {
-    stream::unfold((requests, unanswered), |(mut requests, unanswered)| async {
+    let state = (requests, unanswered, offers);
+    stream::unfold(state, |(mut requests, unanswered, mut offers)| async {
         unanswered.room.acquire().await.ok()?.forget();
-        let Some((request, made)) = requests.next().await else {
-            unanswered.is_over.store(true, Ordering::Relaxed);
-            return None;
+        let (request, made, offer, is_note) = loop {
+            let note = async {
+                let note = offers.note().await;
+                sleep(COMMIT_DELAY).await;
+                note
+            };
+            let (next, is_note) = tokio::select! {
+                biased;
+                next = requests.next() => (next, false),
+                note = note => (Some(note), true),
+            };
+            let Some((mut request, made)) = next else {
+                unanswered.is_over.store(true, Ordering::Relaxed);
+                return None;
+            };
+            let offer = offers.attach(&mut request, made);
+            // The leader may have committed the entry meanwhile.
+            if offer.is_some() || !is_note {
+                break (request, made, offer, is_note);
+            }
         };
         // The committed index is as old as the request.
         let latest = unanswered.contact.latest();
         let age_ms = latest.map(|latest| {
             u64::try_from(made.min(latest).elapsed().as_millis()).unwrap_or(u64::MAX)
         });
-        let message = message(&(Coded(request), age_ms));
+        let message = request_message(request, age_ms, offer);
         // A large request needs time on a slow link. So the time limit of its result begins later,
         // as if the link had 1 MB/s.
         let on_the_way =
             Duration::from_micros(message.as_ref().map_or(0, |bytes| bytes.len() as u64));
-        unanswered
-            .sent()
-            .push_back((made, Instant::now() + on_the_way));
-        Some((message, (requests, unanswered)))
+        let at = Instant::now() + on_the_way;
+        unanswered.sent().push_back(Sent { made, at, is_note });
+        Some((message, (requests, unanswered, offers)))
     })
 }
 
@@ -239,13 +289,18 @@ where
     let results = Box::pin(messages(body, decode_result));
     stream::unfold(Some((results, unanswered)), move |state| async move {
         let (mut results, unanswered) = state?;
-        match next_in_time(&mut results, &unanswered, limit).await? {
-            Ok(result) => {
-                let is_accepted = result.is_ok();
-                unanswered.answered(is_accepted);
-                Some((Ok(result), is_accepted.then_some((results, unanswered))))
+        loop {
+            let result = match next_in_time(&mut results, &unanswered, limit).await? {
+                Ok(result) => result,
+                Err(error) => {
+                    return Some((Err(RPCError::Unreachable(Unreachable::new(&error))), None));
+                }
+            };
+            let is_accepted = result.is_ok();
+            let is_note = unanswered.answered(is_accepted);
+            if !(is_note && is_accepted) {
+                return Some((Ok(result), is_accepted.then_some((results, unanswered))));
             }
-            Err(error) => Some((Err(RPCError::Unreachable(Unreachable::new(&error))), None)),
         }
     })
 }
@@ -302,8 +357,8 @@ pub(crate) fn serve<E>(
 where
     E: std::error::Error + Send + Sync + 'static,
 {
-    // The committed index of each request that Raft has not stored yet, and when a quorum confirmed
-    // it.
+    // Of each request that Raft has not stored yet: the committed index, when a quorum confirmed it, and
+    // the offer.
     let commits: Arc<Mutex<VecDeque<_>>> = Arc::default();
     let received = commits.clone();
     let requests = messages(body, decode_request)
@@ -313,21 +368,28 @@ where
         })
         .take_while(|next| ready(next.is_ok()))
         .filter_map(|next| ready(next.ok()))
-        .take_while(move |(request, _)| ready(sender.may_lead(&request.vote) && !mixes_terms(request)))
-        .map(move |(request, age_ms)| {
+        .take_while(move |Received { request, .. }| ready(sender.may_lead(&request.vote) && !mixes_terms(request)))
+        .map(move |Received { request, age_ms, offer }| {
             let commit = request.leader_commit.map_or(0, |last| last.index);
             let confirmed = age_ms.and_then(|age_ms| Instant::now().checked_sub(Duration::from_millis(age_ms)));
-            received.lock().unwrap_or_else(PoisonError::into_inner).push_back((commit, confirmed));
+            let offer = offer.map(|offer| (request.vote, offer));
+            received.lock().unwrap_or_else(PoisonError::into_inner).push_back((commit, confirmed, offer));
             request
         });
+    let follower = raft.clone();
+    let mut synced = None;
     raft.stream_append(requests).map(move |done| {
         let result = done.map_err(io::Error::other)?;
         let commit = commits
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .pop_front();
-        if let (Some((index, confirmed)), Ok(_)) = (commit, &result) {
+        if let (Some((index, confirmed, offer)), Ok(matching)) = (commit, &result) {
             shared.record_leader_commit(index, confirmed);
+            synced = synced.max(*matching);
+            if let Some((vote, offer)) = offer.filter(|(_, offer)| Some(*offer) <= synced) {
+                early_commit::accept(&follower, vote, offer);
+            }
         }
         result_message(result)
     })
@@ -368,10 +430,11 @@ mod tests {
         let body = request_body(
             begun(requests).await,
             Unanswered::new(2, QuorumContact::default()),
+            Offers::default(),
         );
         let sent = messages(body.boxed(), decode_request).take(2);
         let sent: Vec<usize> = sent
-            .map(|sent| sent.unwrap().0.entries.len())
+            .map(|sent| sent.unwrap().request.entries.len())
             .collect()
             .await;
         assert_eq!(sent, [2, 0]);
@@ -381,7 +444,8 @@ mod tests {
     async fn results_end_after_the_last_request_even_if_the_follower_keeps_the_stream_open() {
         let unanswered = Unanswered::new(2, QuorumContact::default());
         let requests = begun(stream::iter([request(1), request(1)])).await;
-        assert_eq!(request_body(requests, unanswered.clone()).count().await, 2);
+        let body = request_body(requests, unanswered.clone(), Offers::default());
+        assert_eq!(body.count().await, 2);
         let success = Coded::<AppendResult<TypeConfig>>(Ok(None));
         let arrived = stream::iter([message(&success), message(&success)]);
         let body = arrived
@@ -401,7 +465,8 @@ mod tests {
         let first = Instant::now();
         let later = stream::once(tokio::time::sleep(Duration::from_secs(1))).map(|()| request(0));
         let requests = begun(stream::iter([request(1)]).chain(later).boxed()).await;
-        assert_eq!(request_body(requests, unanswered.clone()).count().await, 2);
+        let body = request_body(requests, unanswered.clone(), Offers::default());
+        assert_eq!(body.count().await, 2);
         unanswered.answered(true);
         assert_eq!(contact.latest(), Some(first));
     }
@@ -421,7 +486,7 @@ mod tests {
                 leader_commit,
                 ..request(0)
             };
-            let body = stream::iter([message(&(Coded(request), Some(0_u64)))]);
+            let body = stream::iter([request_message(request, Some(0), None)]);
             let shared = node.shared.clone();
             let answered = serve(&node.raft, shared, Sender::PLAINTEXT, body.boxed());
             assert_eq!(answered.count().await, answers, "{leader_commit:?}");

@@ -1,18 +1,23 @@
 //! What a node knows about its own disk, memory and links. Its responses tell the peers.
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::{BTreeMap, BTreeSet, VecDeque},
     sync::{Arc, Mutex, MutexGuard, PoisonError},
     time::Duration,
 };
 
 use tokio::time::Instant;
 
+/// Pings whose shortest round trip counts. The others may have waited for a handshake or a processor.
+const ROUND_TRIP_SAMPLES: usize = 10;
+
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Condition {
     /// The disk or the memory is nearly full.
     pub(super) is_full: bool,
     pub(super) has_slow_disk: bool,
+    /// See [`super::starvation`].
+    pub(super) is_starved: bool,
     /// The members that the node cannot connect to.
     pub(super) unreachable: BTreeSet<u64>,
 }
@@ -27,6 +32,9 @@ pub(super) enum Port {
 struct Known {
     is_full: bool,
     has_slow_disk: bool,
+    starved_until: Option<Instant>,
+    /// Of the last pings of each member's Raft port.
+    round_trips: BTreeMap<u64, VecDeque<Duration>>,
     /// The ports of the other members, and when the oldest unanswered ping of each becomes overdue.
     pings: BTreeMap<(u64, Port), Option<Instant>>,
 }
@@ -48,6 +56,10 @@ impl OwnCondition {
         self.known().has_slow_disk = is_slow;
     }
 
+    pub(super) fn set_starved_until(&self, until: Instant) {
+        self.known().starved_until = Some(until);
+    }
+
     /// The port counts as unreachable unless this ping, or a later one, is answered within `limit`.
     pub(super) fn pinged(&self, member: u64, port: Port, limit: Duration) {
         let mut known = self.known();
@@ -55,15 +67,35 @@ impl OwnCondition {
         due.get_or_insert(Instant::now() + limit);
     }
 
-    pub(super) fn answered(&self, member: u64, port: Port) {
-        if let Some(due) = self.known().pings.get_mut(&(member, port)) {
-            *due = None;
+    pub(super) fn answered(&self, member: u64, port: Port, round_trip: Duration) {
+        let mut known = self.known();
+        let Some(due) = known.pings.get_mut(&(member, port)) else {
+            return;
+        };
+        *due = None;
+        if port == Port::Raft {
+            let last = known.round_trips.entry(member).or_default();
+            last.push_front(round_trip);
+            last.truncate(ROUND_TRIP_SAMPLES);
         }
     }
 
     /// Forgets the pings of all other nodes.
     pub(super) fn keep_members(&self, is_member: impl Fn(u64) -> bool) {
-        self.known().pings.retain(|(id, _), _| is_member(*id));
+        let mut known = self.known();
+        known.pings.retain(|(id, _), _| is_member(*id));
+        known.round_trips.retain(|id, _| is_member(*id));
+    }
+
+    /// To each member that responds, once there are enough samples.
+    pub(crate) fn round_trips(&self) -> BTreeMap<u64, Duration> {
+        let unreachable = self.now().unreachable;
+        let known = self.known();
+        let measured = known.round_trips.iter();
+        measured
+            .filter(|(id, last)| last.len() == ROUND_TRIP_SAMPLES && !unreachable.contains(id))
+            .filter_map(|(id, last)| Some((*id, *last.iter().min()?)))
+            .collect()
     }
 
     pub(super) fn now(&self) -> Condition {
@@ -80,6 +112,7 @@ impl OwnCondition {
         Condition {
             is_full: known.is_full,
             has_slow_disk: known.has_slow_disk,
+            is_starved: known.starved_until > Some(Instant::now()),
             unreachable: overdue.map(|((id, _), _)| *id).collect(),
         }
     }
@@ -99,7 +132,7 @@ mod tests {
                 for port in [Port::Raft, Port::Client] {
                     own.pinged(member, port, LIMIT);
                     if !silent.contains(&(member, port)) {
-                        own.answered(member, port);
+                        own.answered(member, port, Duration::ZERO);
                     }
                 }
             }

@@ -20,6 +20,7 @@ pub(crate) enum Trouble {
     SlowDisk,
     Full,
     Isolated,
+    Starved,
     /// How far the clock is at least ahead of most others.
     WrongClock {
         ahead_ms: i64,
@@ -34,7 +35,9 @@ impl Trouble {
             Self::Unreachable | Self::SlowDisk | Self::Silent | Self::Behind => {
                 AlarmKind::Unhealthy
             }
-            Self::Full | Self::Isolated | Self::WrongClock { .. } => AlarmKind::UnfitToLead,
+            Self::Full | Self::Isolated | Self::Starved | Self::WrongClock { .. } => {
+                AlarmKind::UnfitToLead
+            }
         }
     }
 
@@ -53,6 +56,7 @@ impl fmt::Display for Trouble {
             Self::SlowDisk => f.write_str("has a disk whose syncs hang"),
             Self::Full => f.write_str("lacks disk space or memory"),
             Self::Isolated => f.write_str("cannot connect to a quorum"),
+            Self::Starved => f.write_str("had too little bandwidth to replicate as the leader"),
             Self::WrongClock { ahead_ms } => {
                 let side = if *ahead_ms > 0 { "ahead of" } else { "behind" };
                 let seconds = ahead_ms.unsigned_abs() / 1_000;
@@ -79,6 +83,7 @@ fn reported(voter: u64, voters: &[u64], observed: &BTreeMap<u64, Observed>) -> O
     let Condition {
         is_full,
         has_slow_disk,
+        is_starved,
         unreachable,
     } = &own.condition;
     let reached = voters.iter().filter(|other| !unreachable.contains(other));
@@ -90,6 +95,8 @@ fn reported(voter: u64, voters: &[u64], observed: &BTreeMap<u64, Observed>) -> O
         Some(Trouble::Full)
     } else if !is_majority(reached.count()) {
         Some(Trouble::Isolated)
+    } else if *is_starved {
+        Some(Trouble::Starved)
     } else if is_majority(skews.len()) {
         let least = skews.into_iter().min_by_key(|ms| ms.unsigned_abs());
         least.map(|ahead_ms| Trouble::WrongClock { ahead_ms })

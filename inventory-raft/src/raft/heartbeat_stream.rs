@@ -12,8 +12,8 @@ use tokio::sync::{Mutex, mpsc};
 use tokio_stream::wrappers::ReceiverStream;
 
 use super::{
-    append_stream::{self, TimedRequest},
-    wire::Answer,
+    append_stream,
+    wire::{Answer, TimedRequest},
 };
 use crate::storage::TypeConfig;
 
@@ -95,7 +95,7 @@ mod tests {
     use tokio::time::{Instant, timeout};
 
     use super::*;
-    use crate::{raft::append_stream::Request, storage::Vote};
+    use crate::{raft::wire::Request, storage::Vote};
 
     #[tokio::test(start_paused = true)]
     async fn heartbeats_share_a_request_until_several_have_no_result() {

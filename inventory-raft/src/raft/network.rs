@@ -47,14 +47,14 @@ use tokio::{
 use tokio_util::io::ReaderStream;
 
 use super::{
-    append_stream::{self, TimedRequest, Unanswered},
+    append_stream::{self, Unanswered},
+    contacts::Contacts,
     heartbeat_stream::HeartbeatStream,
     leader_failure_detector::LeaderFailureDetector,
     peer_auth::{PeerAuth, Sender, authenticate, refuse},
-    quorum_contact::QuorumContact,
     snapshot_transfer::SnapshotTransfer,
     state_machine::{Raft, SharedState, SnapshotOf},
-    wire::{Answer, Candidacy},
+    wire::{self, Answer, Candidacy, TimedRequest},
 };
 use crate::storage::{
     Coded, Format, Peer, SnapshotDir, SnapshotFile, SnapshotMeta, TypeConfig, Vote,
@@ -63,6 +63,8 @@ use crate::storage::{
 
 /// Base64 of the postcard of `(vote, meta)`. The body is the snapshot file.
 const SNAPSHOT_HEADER: &str = "raft-snapshot";
+
+const PADDING_HEADER: &str = "raft-padding";
 
 /// Longest text of a refusal.
 const MAX_REASON_BYTES: usize = 4 * 1024;
@@ -90,7 +92,7 @@ type PeerClients = BTreeMap<u64, (HttpClient, Arc<AtomicBool>)>;
 #[derive(Clone)]
 pub(super) struct NetworkFactory {
     auth: PeerAuth,
-    contact: QuorumContact,
+    contacts: Contacts,
     heartbeat: Duration,
     tls: Option<Tls>,
     clients: Arc<Mutex<PeerClients>>,
@@ -99,13 +101,13 @@ pub(super) struct NetworkFactory {
 impl NetworkFactory {
     pub(super) fn new(
         auth: PeerAuth,
-        contact: QuorumContact,
+        contacts: Contacts,
         heartbeat: Duration,
         tls: Option<Tls>,
     ) -> Self {
         Self {
             auth,
-            contact,
+            contacts,
             heartbeat,
             tls,
             clients: Arc::default(),
@@ -121,11 +123,11 @@ impl NetworkFactory {
             .or_insert_with(|| (HttpClient::new(connector()), Arc::default()))
             .clone();
         let auth = self.auth.clone();
-        let contact = self.contact.clone();
+        let contacts = self.contacts.clone();
         let address = node.raft.clone();
         PeerLink {
             auth,
-            contact,
+            contacts,
             http,
             is_failing,
             target,
@@ -135,14 +137,19 @@ impl NetworkFactory {
         }
     }
 
-    /// Sends an empty request to a member, and records its data directory and its report.
+    /// Sends an empty request to a member, and records its data directory and its report. `padding` makes
+    /// the head longer by that many bytes, which the member must read before it responds.
     pub(super) fn meet(
         &self,
         id: u64,
         peer: &Peer,
+        padding: usize,
     ) -> impl Future<Output = io::Result<()>> + use<> {
         let link = self.link(id, peer);
-        let request = link.request("meet").body(whole(Vec::new()));
+        let request = link
+            .request("meet")
+            .header(PADDING_HEADER, "0".repeat(padding));
+        let request = request.body(whole(Vec::new()));
         async move { link.send(request).await.map(drop) }
     }
 }
@@ -155,7 +162,8 @@ impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
     }
 
     async fn new_heartbeat_client(&mut self, target: u64, node: &Peer) -> PeerLink {
-        let heartbeats = HeartbeatStream::new(self.heartbeat, self.contact.longest_round_trip());
+        let heartbeats =
+            HeartbeatStream::new(self.heartbeat, self.contacts.quorum.longest_round_trip());
         PeerLink {
             heartbeats: Some(heartbeats),
             ..self.link(target, node)
@@ -166,7 +174,7 @@ impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
 #[derive(Clone)]
 pub(super) struct PeerLink {
     auth: PeerAuth,
-    contact: QuorumContact,
+    contacts: Contacts,
     http: HttpClient,
     /// True after a failed request. Only the first failure and the recovery are logged, because a
     /// leader sends ten heartbeats a second.
@@ -290,10 +298,11 @@ impl PeerLink {
         requests: BoxStream<'static, TimedRequest>,
         ttl: Duration,
     ) -> Rpc<BoxStream<'static, Answer>> {
-        let unanswered = Unanswered::new(self.target, self.contact.clone());
-        let requests = append_stream::request_body(requests, unanswered.clone());
+        let unanswered = Unanswered::new(self.target, self.contacts.quorum.clone());
+        let offers = self.contacts.offers_to(self.target);
+        let requests = append_stream::request_body(requests, unanswered.clone(), offers);
         let request = self.request("append-stream").body(streamed(requests));
-        let limit = (ttl * SETUP_TTLS).max(self.contact.longest_round_trip());
+        let limit = (ttl * SETUP_TTLS).max(self.contacts.quorum.longest_round_trip());
         let response = timeout(limit, self.send(request)).await;
         let response = response
             .map_err(|late| unreachable_peer(&late))?
@@ -348,7 +357,7 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
     /// openraft calls this only from its default `stream_append`, which this type replaces.
     async fn append_entries(
         &mut self,
-        _: append_stream::Request,
+        _: wire::Request,
         _: RPCOption,
     ) -> Rpc<AppendResult<TypeConfig>> {
         Err(unreachable_peer(&io::Error::from(
@@ -362,7 +371,7 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
         option: RPCOption,
     ) -> BoxFuture<'s, Rpc<BoxStream<'s, Answer>>>
     where
-        S: Stream<Item = append_stream::Request> + OptionalSend + Unpin + 'static,
+        S: Stream<Item = wire::Request> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
             let link = self.clone();
@@ -371,7 +380,11 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
             let answers: BoxStream<'s, _> = match &self.heartbeats {
                 Some(heartbeats) => {
                     let result = heartbeats.send(input, append);
-                    let answer = self.contact.heartbeat(self.target, &option, result).await;
+                    let answer = self
+                        .contacts
+                        .quorum
+                        .heartbeat(self.target, &option, result)
+                        .await;
                     futures_util::stream::iter(answer).boxed()
                 }
                 None => {
@@ -406,6 +419,7 @@ impl RaftNetworkV2<TypeConfig> for PeerLink {
         rpc: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
     ) -> Rpc<TransferLeaderResponse<TypeConfig>> {
+        let rpc = self.contacts.transfer(rpc);
         let Coded(response) = self.call("transfer-leader", &Coded(rpc), &option).await?;
         Ok(response)
     }

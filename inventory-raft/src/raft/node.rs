@@ -4,7 +4,10 @@ use std::{
     collections::BTreeMap,
     io,
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError, atomic::Ordering},
+    sync::{
+        Arc, Mutex, PoisonError,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::Duration,
 };
 
@@ -23,20 +26,19 @@ use tokio::{sync::watch, time};
 use super::{
     checkpointer::Checkpointer,
     condition::OwnCondition,
+    contacts::Contacts,
     election_timeout::election_timeouts,
     leader_failure_detector::LeaderFailureDetector,
     network::{NetworkFactory, PeerServer, raft_router},
     peer_auth::PeerAuth,
-    peer_reports::PeerReports,
     pings::Pings,
     progress::Progress,
-    quorum_contact::QuorumContact,
     region_reports::RegionReports,
     state_machine::{Raft, SharedState, StateMachine},
     view::{self, View},
 };
 use crate::{
-    ledger::{Command, Entry, LogTime, Outcome},
+    ledger::{Attempt, Command, Entry, LogTime, Outcome},
     storage::{
         KnownPeers, LogId, LogStore, Peer, SnapshotDir, SnapshotFile, TypeConfig,
         limits::MAX_SUBMISSION_BYTES, recover,
@@ -52,7 +54,7 @@ const KEEP_ENTRIES: u64 = 2_000;
 const MAX_APPEND_ENTRIES: u64 = 64;
 
 /// Time limit for a proposal. It is longer than two elections. After it, the outcome is unknown.
-const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(4);
+pub(crate) const PROPOSAL_TIMEOUT: Duration = Duration::from_secs(4);
 
 /// Time limit for a ReadIndex round. It is longer than an election.
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
@@ -135,19 +137,19 @@ pub(crate) struct LogProgress {
     pub(crate) purged: u64,
 }
 
-/// Data that a node shares with its network.
-#[derive(Clone)]
-pub(crate) struct Contacts {
-    pub(crate) reports: PeerReports,
-    pub(crate) quorum: QuorumContact,
+/// Counts the bytes of an entry until it is dropped.
+struct Proposed<'a>(&'a AtomicUsize, usize);
+
+impl<'a> Proposed<'a> {
+    fn new(sum: &'a AtomicUsize, bytes: usize) -> Self {
+        sum.fetch_add(bytes, Ordering::Relaxed);
+        Self(sum, bytes)
+    }
 }
 
-impl Contacts {
-    pub(crate) fn new(election_timeout: Duration) -> Self {
-        Self {
-            reports: PeerReports::default(),
-            quorum: QuorumContact::new(election_timeout),
-        }
+impl Drop for Proposed<'_> {
+    fn drop(&mut self) {
+        self.0.fetch_sub(self.1, Ordering::Relaxed);
     }
 }
 
@@ -164,6 +166,8 @@ pub(crate) struct RaftNode {
     pub(super) snapshots: SnapshotDir,
     checkpointer: Mutex<Option<Checkpointer>>,
     pub(super) contacts: Contacts,
+    /// The size of the entries whose proposals wait.
+    pub(super) proposed_bytes: AtomicUsize,
     /// `None` until this node has led.
     pub(super) progress: Mutex<Option<Progress>>,
 }
@@ -190,7 +194,7 @@ impl RaftNode {
         };
         let network = NetworkFactory::new(
             auth.clone(),
-            contacts.quorum.clone(),
+            contacts.clone(),
             config.heartbeat,
             tls.cloned(),
         );
@@ -267,6 +271,7 @@ impl RaftNode {
             snapshots,
             checkpointer: Mutex::default(),
             contacts,
+            proposed_bytes: AtomicUsize::new(0),
             progress: Mutex::default(),
         })
     }
@@ -354,11 +359,14 @@ impl RaftNode {
     pub(crate) async fn submit(
         &self,
         commands: &[Command],
+        attempts: &[Attempt],
     ) -> Result<(u64, Vec<Outcome>), SubmitError> {
-        self.replicate(Entry::new(self.log_time(), commands)).await
+        let entry = Entry::with_attempts(self.log_time(), commands, attempts);
+        self.replicate(entry).await
     }
 
     async fn replicate(&self, entry: Entry) -> Result<(u64, Vec<Outcome>), SubmitError> {
+        let _proposed = Proposed::new(&self.proposed_bytes, entry.len());
         match time::timeout(PROPOSAL_TIMEOUT, self.raft.client_write(entry)).await {
             Ok(Ok(written)) => Ok((written.log_id.index, written.data)),
             Ok(Err(RaftError::APIError(ClientWriteError::ForwardToLeader(_)))) => {
@@ -401,14 +409,19 @@ impl RaftNode {
         }
     }
 
-    /// ReadIndex (Raft section 6.4).
+    /// ReadIndex (Raft section 6.4). It also waits for the entries that followers may have committed early.
     async fn read_index(&self) -> Result<(), ReadError> {
         let asked = time::Instant::now();
+        let offered = self.contacts.offered.highest();
         loop {
             match self.raft.ensure_linearizable(ReadPolicy::ReadIndex).await {
                 // openraft also accepts presumed heartbeats, and the late response to a snapshot.
                 Ok(_) if self.contacts.quorum.latest() < Some(asked) => {}
-                Ok(_) => return Ok(()),
+                Ok(_) => {
+                    let mut applied = self.raft.watch_apply_progress();
+                    let reached = applied.wait_until_ge(&offered).await;
+                    return reached.map(drop).map_err(|_| ReadError::NoQuorum);
+                }
                 Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(_))) => {
                     return Err(ReadError::NotLeader);
                 }
@@ -463,7 +476,7 @@ impl RaftNode {
 
     /// Makes every node hash its state at the same log index. Returns the index.
     pub(crate) async fn compute_hashes(&self) -> Result<u64, SubmitError> {
-        Ok(self.submit(&[Command::ComputeHash]).await?.0)
+        Ok(self.submit(&[Command::ComputeHash], &[]).await?.0)
     }
 
     /// The path of the newest snapshot.

@@ -38,6 +38,8 @@ const COMMAND_SET_HEADER: &str = "raft-command-set";
 const FULL_HEADER: &str = "raft-full";
 /// In responses: 1 if the syncs of the node hang, or 0.
 const SLOW_DISK_HEADER: &str = "raft-slow-disk";
+/// In responses: 1 if the node has lately failed to replicate as the leader, or 0.
+const STARVED_HEADER: &str = "raft-starved";
 /// In responses, once for each member that the node cannot connect to.
 const UNREACHABLE_HEADER: &str = "raft-unreachable";
 
@@ -94,6 +96,7 @@ impl PeerAuth {
             let condition = Condition {
                 is_full: parse(headers, FULL_HEADER) == Some(1),
                 has_slow_disk: parse(headers, SLOW_DISK_HEADER) == Some(1),
+                is_starved: parse(headers, STARVED_HEADER) == Some(1),
                 unreachable: unreachable
                     .filter_map(|id| id.to_str().ok()?.parse().ok())
                     .collect(),
@@ -203,10 +206,12 @@ pub(super) async fn authenticate(
     let Condition {
         is_full,
         has_slow_disk,
+        is_starved,
         unreachable,
     } = auth.reports.own.now();
     headers.insert(FULL_HEADER, u16::from(is_full).into());
     headers.insert(SLOW_DISK_HEADER, u16::from(has_slow_disk).into());
+    headers.insert(STARVED_HEADER, u16::from(is_starved).into());
     for member in unreachable {
         headers.append(UNREACHABLE_HEADER, member.into());
     }

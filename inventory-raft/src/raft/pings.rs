@@ -1,5 +1,5 @@
 //! Sends a request to both ports of every other member each second. That keeps connections open, brings
-//! the members' reports, and finds those that this node cannot connect to.
+//! the members' reports and round trips, and finds those that this node cannot connect to.
 
 use std::{io, sync::Arc, time::Duration};
 
@@ -8,7 +8,11 @@ use http::Request;
 use inventory_api::paths;
 use openraft::async_runtime::WatchReceiver;
 use storefront_tls::{Connector, ExpectedPeer, HttpClient, RequestBody, Tls};
-use tokio::{sync::watch, task::JoinHandle, time::timeout};
+use tokio::{
+    sync::watch,
+    task::JoinHandle,
+    time::{Instant, timeout},
+};
 
 use super::{
     condition::{OwnCondition, Port},
@@ -31,6 +35,10 @@ const WARM_INTERVAL: usize = 10;
 /// unreachable.
 const MARGIN: Duration = Duration::from_secs(2);
 
+/// A leader needs bandwidth for the requests of its clients, so its pings have the size of a few checkouts. So
+/// have those of a member that has missed one. Otherwise it would seem to recover when it stops leading.
+const PADDING_BYTES: usize = 8 * 1024;
+
 /// TCP, TLS and the request.
 const ROUND_TRIPS_OF_NEW_CONNECTION: u32 = 3;
 
@@ -52,10 +60,14 @@ impl Pings {
             self.own
                 .keep_members(|id| membership.get_node(&id).is_some());
             let connections = if round == 0 { WARM_CONNECTIONS } else { 1 };
+            let leader = metrics.borrow_watched().current_leader;
+            let unreachable = self.own.now().unreachable;
             let mut pings = Vec::new();
             for (id, peer) in membership.nodes().filter(|(id, _)| **id != self.node_id) {
                 self.ping_client_port(*id, peer);
-                pings.extend((0..connections).map(|_| self.ping_raft_port(*id, peer)));
+                let is_padded = leader == Some(*id) || unreachable.contains(id);
+                let padding = if is_padded { PADDING_BYTES } else { 0 };
+                pings.extend((0..connections).map(|_| self.ping_raft_port(*id, peer, padding)));
             }
             let _ = timeout(PING_INTERVAL, join_all(pings)).await;
             if let Ok(Err(_)) = timeout(PING_INTERVAL, views.changed()).await {
@@ -64,9 +76,9 @@ impl Pings {
         }
     }
 
-    fn ping_raft_port(&self, id: u64, peer: &Peer) -> JoinHandle<()> {
+    fn ping_raft_port(&self, id: u64, peer: &Peer, padding: usize) -> JoinHandle<()> {
         let limit = self.election_timeout + MARGIN;
-        self.ping(id, Port::Raft, limit, self.network.meet(id, peer))
+        self.ping(id, Port::Raft, limit, self.network.meet(id, peer, padding))
     }
 
     /// Uses a new connection, because a firewall may refuse only new ones.
@@ -93,9 +105,10 @@ impl Pings {
         let own = self.own.clone();
         own.pinged(id, port, limit);
         tokio::spawn(async move {
+            let asked = Instant::now();
             // A port without an answer becomes unreachable, whatever the reason.
             if let Ok(Ok(())) = timeout(limit, exchange).await {
-                own.answered(id, port);
+                own.answered(id, port, asked.elapsed());
             }
         })
     }

@@ -10,7 +10,7 @@ use storefront_failover::{Distances, Report, primary_region};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::{health::Trouble, node::RaftNode};
+use super::{health::Trouble, node::RaftNode, starvation::Starvation};
 use crate::ledger::Settings;
 
 /// How soon the leadership moves.
@@ -60,6 +60,7 @@ pub(crate) struct PreferredLeader {
     /// The candidate, and since when it has been healthy.
     candidate: Option<(u64, Instant)>,
     last_attempt: Option<Instant>,
+    starvation: Starvation,
 }
 
 impl PreferredLeader {
@@ -71,10 +72,12 @@ impl PreferredLeader {
             heartbeat,
             candidate: None,
             last_attempt: None,
+            starvation: Starvation::default(),
         }
     }
 
     pub(crate) async fn step(&mut self, node: &RaftNode) {
+        self.starvation.step(node).await;
         if !node.is_leader() {
             self.candidate = None;
             return;

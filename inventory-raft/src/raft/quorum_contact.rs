@@ -21,6 +21,8 @@ use tokio::time::{Instant, timeout};
 use super::{election_timeout::election_timeouts, state_machine::Raft, wire::Answer};
 use crate::storage::TypeConfig;
 
+pub(super) type Metrics = WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>;
+
 /// When openraft made the newest requests that a peer accepted.
 #[derive(Clone, Copy)]
 struct Accepted {
@@ -32,7 +34,7 @@ struct Accepted {
 #[derive(Clone, Default)]
 pub(crate) struct QuorumContact {
     election_timeout: Duration,
-    metrics: Arc<OnceLock<WatchReceiverOf<TypeConfig, RaftMetrics<TypeConfig>>>>,
+    metrics: Arc<OnceLock<Metrics>>,
     accepted: Arc<Mutex<BTreeMap<u64, Accepted>>>,
 }
 
@@ -46,6 +48,10 @@ impl QuorumContact {
 
     pub(super) fn follow(&self, raft: &Raft) {
         self.metrics.get_or_init(|| raft.metrics());
+    }
+
+    pub(super) fn metrics(&self) -> Option<Metrics> {
+        self.metrics.get().cloned()
     }
 
     /// No request is given up sooner, because a link that is within the election timeout still works.

@@ -19,7 +19,10 @@ use openraft::{
 };
 use tokio::time::Instant;
 
-use super::{change_feed::ChangeFeed, consistency_check::StateHashes, log_clock::LogClock};
+use super::{
+    attempts::Attempts, change_feed::ChangeFeed, consistency_check::StateHashes,
+    log_clock::LogClock,
+};
 use crate::{
     background,
     ledger::{Command, Frozen, Outcome},
@@ -43,6 +46,7 @@ pub(crate) struct SharedState {
     /// `Instant`, because the wall clock may jump.
     leader_commit: Mutex<(u64, Option<Instant>)>,
     pub(crate) feed: ChangeFeed,
+    pub(crate) attempts: Attempts,
     pub(crate) log_clock: LogClock,
     /// The blank entry with which the latest leader began. It changes under the lock of `applied`.
     pub(super) first_of_leader: Mutex<Option<LogId>>,
@@ -64,6 +68,7 @@ impl SharedState {
         Self {
             feed: ChangeFeed::new(applied.index()),
             applied: RwLock::new(applied),
+            attempts: Attempts::default(),
             leader_commit: Mutex::default(),
             log_clock: LogClock::default(),
             first_of_leader: Mutex::default(),
@@ -119,14 +124,14 @@ impl SharedState {
     /// The entry cannot be decoded. The node must stop.
     fn apply(&self, entry: &LogEntry) -> io::Result<Vec<Outcome>> {
         // Decode before taking the lock, so that readers do not wait for it.
-        let commands = match &entry.payload {
-            EntryPayload::Normal(batch) => batch.decode().map_err(|error| {
+        let (commands, attempts) = match &entry.payload {
+            EntryPayload::Normal(batch) => batch.decode_with_attempts().map_err(|error| {
                 io::Error::new(
                     io::ErrorKind::InvalidData,
                     format!("cannot apply entry {}: {error}", entry.log_id),
                 )
             })?,
-            EntryPayload::Blank | EntryPayload::Membership(_) => Vec::new(),
+            EntryPayload::Blank | EntryPayload::Membership(_) => Default::default(),
         };
         let mut applied = self.write();
         let outcomes = match &entry.payload {
@@ -165,6 +170,10 @@ impl SharedState {
             .publish(entry.log_id.index, applied.inventory.take_touched());
         // Last, so that an entry whose application panicked does not count as applied.
         applied.last_applied = Some(entry.log_id);
+        drop(applied);
+        for attempt in &attempts {
+            self.attempts.applied(attempt, &commands, &outcomes);
+        }
         Ok(outcomes)
     }
 

@@ -9,9 +9,15 @@ use openraft::{
     },
 };
 use serde::{Deserialize, Serialize};
+use tokio::time::Instant;
 
 use super::state_machine::Raft;
 use crate::storage::{Coded, Format, LogEntry, LogId, TypeConfig, Vote};
+
+pub(super) type Request = AppendEntriesRequest<TypeConfig>;
+
+/// A request, and when openraft made it.
+pub(crate) type TimedRequest = (Request, Instant);
 
 /// The result of an append request.
 pub(crate) type Answer = Result<AppendResult<TypeConfig>, RPCError<TypeConfig>>;

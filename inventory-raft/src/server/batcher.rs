@@ -13,9 +13,10 @@ use tokio::{
     task::JoinSet,
     time::Instant,
 };
+use uuid::Uuid;
 
 use crate::{
-    ledger::{Command, Outcome},
+    ledger::{Attempt, Command, Outcome},
     raft::{RaftNode, SubmitError},
     storage::limits::{FULL_ENTRY_BYTES, MAX_SUBMISSION_BYTES, MAX_WAITING_BYTES},
 };
@@ -41,6 +42,7 @@ type Submitted = Result<Vec<Outcome>, SubmitError>;
 /// The commands of one request.
 struct Submission {
     commands: Vec<Command>,
+    attempt: Option<Uuid>,
     /// One permit for each byte of the commands in the log, until the batcher proposes them.
     bytes: OwnedSemaphorePermit,
     reply: oneshot::Sender<Submitted>,
@@ -74,6 +76,15 @@ impl Batcher {
     /// Adds commands to one log entry. Returns one outcome for each, in the same order. Refuses
     /// commands that a member does not know yet.
     pub(crate) async fn submit(&self, commands: Vec<Command>) -> Submitted {
+        self.submit_attempt(commands, None).await
+    }
+
+    /// With an id, every node gives the outcomes to a client that waits for them.
+    pub(crate) async fn submit_attempt(
+        &self,
+        commands: Vec<Command>,
+        attempt: Option<Uuid>,
+    ) -> Submitted {
         let needed = commands
             .iter()
             .map(Command::since)
@@ -94,6 +105,7 @@ impl Batcher {
         self.queue
             .try_send(Submission {
                 commands,
+                attempt,
                 bytes,
                 reply,
             })
@@ -170,18 +182,20 @@ fn count(outcomes: &[Outcome]) {
 }
 
 async fn propose(node: &RaftNode, batch: Vec<Submission>) {
-    let sizes: Vec<usize> = batch
-        .iter()
-        .map(|submission| submission.commands.len())
-        .collect();
-    let (commands, replies): (Vec<_>, Vec<_>) = batch
-        .into_iter()
-        .map(|one| (one.commands, one.reply))
-        .unzip();
-    let commands: Vec<Command> = commands.into_iter().flatten().collect();
+    let mut commands = Vec::with_capacity(batch.iter().map(|one| one.commands.len()).sum());
+    let mut attempts = Vec::new();
+    let mut replies = Vec::with_capacity(batch.len());
+    for submission in batch {
+        let first = commands.len();
+        commands.extend(submission.commands);
+        let own = first..commands.len();
+        replies.push((own.len(), submission.reply));
+        attempts.extend(submission.attempt.map(|id| Attempt { id, commands: own }));
+    }
     metrics::histogram!("inventory_entry_commands").record(commands.len() as f64);
     metrics::gauge!("inventory_proposals_pending").increment(1.0);
-    let proposed = node.submit(&commands).await.map(|(_, outcomes)| outcomes);
+    let proposed = node.submit(&commands, &attempts).await;
+    let proposed = proposed.map(|(_, outcomes)| outcomes);
     metrics::gauge!("inventory_proposals_pending").decrement(1.0);
     let outcome = match &proposed {
         Ok(_) => "committed",
@@ -196,7 +210,7 @@ async fn propose(node: &RaftNode, batch: Vec<Submission>) {
         count(outcomes);
     }
     let mut outcomes = proposed.map(Vec::into_iter);
-    for (size, reply) in sizes.into_iter().zip(replies) {
+    for (size, reply) in replies {
         let answer = match &mut outcomes {
             Ok(outcomes) => Ok(outcomes.by_ref().take(size).collect()),
             Err(error) => Err(error.clone()),
@@ -211,7 +225,6 @@ mod tests {
     use bytes::Bytes;
     use futures_util::FutureExt;
     use storefront_types::ReservationId;
-    use uuid::Uuid;
 
     use super::*;
 

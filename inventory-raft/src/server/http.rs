@@ -8,6 +8,7 @@ mod cluster_route;
 mod command_routes;
 mod convert;
 mod document;
+mod early_answer;
 mod error;
 mod fast_path;
 mod ledger_route;
@@ -46,6 +47,7 @@ fn routes() -> OpenApiRouter<Arc<Api>> {
     let cluster = OpenApiRouter::new().routes(routes!(cluster_route::cluster));
     let checkouts = OpenApiRouter::new()
         .routes(routes!(checkout_routes::checkouts))
+        .routes(routes!(checkout_routes::checkouts_attempt))
         .routes(routes!(checkout_routes::look_up_checkout));
     tagged("command_routes", command_routes::routes())
         .merge(tagged("checkout_routes", checkouts))

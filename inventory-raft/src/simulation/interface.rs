@@ -1,6 +1,7 @@
 //! The disk and the network that a simulation gives to a node, and what it sees of the node.
 
 use std::{
+    collections::BTreeSet,
     io,
     path::{Path, PathBuf},
 };
@@ -18,10 +19,12 @@ pub type Synced = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// The simulated disk of a log.
 pub trait Journal: Send + Sync + 'static {
-    /// The node has accepted its files, and starts with this vote.
-    fn opened(&self, vote: Option<StoredVote>) -> io::Result<()>;
-    /// The node adds these entries to its log. Each has a hash of its content.
-    fn appended(&self, entries: &[(Position, [u8; 32])]);
+    /// The node has accepted its files, and starts with this vote and this last entry.
+    fn opened(&self, vote: Option<StoredVote>, last: Option<Position>) -> io::Result<()>;
+    /// The node follows another leader or candidate.
+    fn voted(&self, vote: StoredVote);
+    /// The node adds these entries to its log. A sync follows.
+    fn appended(&self, entries: &[WrittenEntry]);
     /// Injects a bug: the node does not write its votes.
     fn drops_votes(&self) -> bool;
     /// Syncs the log up to the position `end`.
@@ -81,6 +84,19 @@ pub struct Position {
     pub leader: u64,
 }
 
+/// One set of voters, or two during a change.
+pub type Voters = Vec<BTreeSet<u64>>;
+
+/// An entry that a node adds to its log.
+#[derive(Debug)]
+pub struct WrittenEntry {
+    pub position: Position,
+    /// A hash of the entry.
+    pub content: [u8; 32],
+    /// Only if the entry changes the membership.
+    pub voters: Option<Voters>,
+}
+
 /// An entry that a node has just applied.
 #[derive(Debug)]
 pub struct AppliedEntry<'a> {
@@ -92,6 +108,8 @@ pub struct AppliedEntry<'a> {
     pub time: LogTime,
     pub commands: &'a [Command],
     pub outcomes: &'a [Outcome],
+    /// The voters after the entry.
+    pub voters: &'a Voters,
     /// The ledger after the entry.
     pub inventory: &'a Inventory,
 }

@@ -3,12 +3,12 @@
 use std::{fmt::Debug, io, ops::RangeBounds, path::Path, sync::Arc, time::Duration};
 
 use openraft::{
-    OptionalSend, RaftLogReader,
+    EntryPayload, OptionalSend, RaftLogReader,
     storage::{IOFlushed, LogState, RaftLogStorage},
 };
 use raft_log::Callback;
 
-use super::interface::{Journal, Position, StoredVote};
+use super::interface::{Journal, Position, StoredVote, WrittenEntry};
 use crate::storage::{Flushed, LogEntry, LogId, LogStore, TypeConfig, Vote};
 
 /// So few that a short run has many files.
@@ -18,17 +18,26 @@ pub(super) fn stored(vote: &Vote) -> StoredVote {
     (vote.leader_id.term, vote.leader_id.node_id, vote.committed)
 }
 
+fn position(log_id: LogId) -> Position {
+    Position {
+        index: log_id.index,
+        term: log_id.leader_id.term,
+        leader: log_id.leader_id.node_id,
+    }
+}
+
 /// The same position has the same content in every log.
-pub(super) fn identify(entry: &LogEntry) -> (Position, [u8; 32]) {
-    let leader = entry.log_id.leader_id;
-    let position = Position {
-        index: entry.log_id.index,
-        term: leader.term,
-        leader: leader.node_id,
-    };
+pub(super) fn identify(entry: &LogEntry) -> WrittenEntry {
     // This cannot fail for an entry that came from a log.
     let content = postcard::to_vec(entry).unwrap_or_default();
-    (position, *blake3::hash(&content).as_bytes())
+    WrittenEntry {
+        position: position(entry.log_id),
+        content: *blake3::hash(&content).as_bytes(),
+        voters: match &entry.payload {
+            EntryPayload::Membership(members) => Some(members.get_joint_config().clone()),
+            EntryPayload::Blank | EntryPayload::Normal(_) => None,
+        },
+    }
 }
 
 #[derive(Clone)]
@@ -44,7 +53,8 @@ impl JournalLog {
         log.simulated_sync = Some(Arc::new(move |end, flushed: Flushed| {
             disk.sync(end, Box::new(|result| flushed.send(result)));
         }));
-        journal.opened(log.read_vote().await?.as_ref().map(stored))?;
+        let last = log.get_log_state().await?.last_log_id.map(position);
+        journal.opened(log.read_vote().await?.as_ref().map(stored), last)?;
         Ok(Self { log, journal })
     }
 }
@@ -89,6 +99,7 @@ impl RaftLogStorage<TypeConfig> for JournalLog {
     }
 
     async fn save_vote(&mut self, vote: &Vote) -> Result<(), io::Error> {
+        self.journal.voted(stored(vote));
         if self.journal.drops_votes() {
             return Ok(());
         }

@@ -104,7 +104,8 @@ impl Link {
         ttl: Duration,
     ) -> Answered<BoxStream<'static, Answer>> {
         let unanswered = Unanswered::new(self.target, self.links.contacts.quorum.clone());
-        let requests = request_body(requests, unanswered.clone());
+        let offers = self.links.contacts.offers_to(self.target);
+        let requests = request_body(requests, unanswered.clone(), offers);
         let opened = timeout(ttl * LONG_TTLS, self.open(requests.boxed()))
             .await
             .map_err(io::Error::from)
@@ -221,6 +222,7 @@ impl RaftNetworkV2<TypeConfig> for Link {
         rpc: TransferLeaderRequest<TypeConfig>,
         option: RPCOption,
     ) -> Answered<TransferLeaderResponse<TypeConfig>> {
+        let rpc = self.links.contacts.transfer(rpc);
         self.rpc(Rpc::TransferLeader, &Coded(rpc), option).await
     }
 

@@ -10,8 +10,8 @@ use disk_faults::{DiskFaults, Undone};
 use http::Request;
 use http_body_util::BodyExt;
 use inventory_api::{
-    ClusterView, InventoryClient, LineRequest, Memo, Outcome, OutcomeCode, PurchaseRequest,
-    ReceiveRequest, paths,
+    BatchRequest, ClusterView, CommandRequest, InventoryClient, LineRequest, Memo, Outcome,
+    OutcomeCode, PurchaseRequest, ReceiveRequest, paths,
 };
 use local_servers::free_listener;
 use serde::de::DeserializeOwned;
@@ -291,6 +291,13 @@ impl Cluster {
         self.clients()()
     }
 
+    /// A client in the region of this node.
+    pub(crate) fn client_near(&self, at: usize) -> InventoryClient {
+        let mut addresses = self.addresses();
+        addresses.rotate_left(at);
+        InventoryClient::new(addresses).with_deadline(Duration::from_secs(15))
+    }
+
     /// Makes clients that share no connections.
     pub(crate) fn clients(&self) -> impl Fn() -> InventoryClient + use<> {
         let addresses = self.addresses();
@@ -454,6 +461,13 @@ pub(crate) async fn assert_sells(client: &InventoryClient, name: &str, units: u3
     let request = purchase(Uuid::now_v7(), name, units);
     let outcome = client.purchase(&context(), &request).await.unwrap();
     assert!(is_ok(&outcome), "{outcome:?}");
+}
+
+/// Like [`assert_sells`] for one unit, in a request that the nearest node can answer too.
+pub(crate) async fn assert_sells_in_batch(client: &InventoryClient, name: &str) {
+    let commands = vec![CommandRequest::Purchase(purchase(Uuid::now_v7(), name, 1))];
+    let outcomes = client.batch(&context(), &BatchRequest { commands }).await;
+    assert!(is_ok(&outcomes.as_ref().unwrap()[0]), "{outcomes:?}");
 }
 
 pub(crate) fn is_ok(outcome: &Outcome) -> bool {

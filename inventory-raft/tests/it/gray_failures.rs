@@ -1,10 +1,10 @@
 //! One node runs, and works only halfway. The others must sell, and name it.
 
-use std::{fs, process::Command, sync::Arc, time::Duration};
+use std::{fs, num::NonZeroU64, process::Command, time::Duration};
 
 use disk_faults::Switch;
-use fault_proxy::{Condition, Fault, Impairment, LinkSpec, Links};
-use inventory_api::{Alarms, ReserveRequest, paths};
+use fault_proxy::{Condition, Impairment};
+use inventory_api::{Alarms, Memo, PurchaseRequest, ReserveRequest, paths};
 use storefront_types::ReservationId;
 use test_support::{eventually, saw, until};
 use time::OffsetDateTime;
@@ -13,81 +13,8 @@ use uuid::Uuid;
 use crate::{
     cluster::{Cluster, context, is_ok, line, purchase, receive},
     durability::Buyers,
+    links::{FAULT, delay, impair, linked},
 };
-
-const FAULT: &str = "fault";
-
-/// A link from one node to a port of another.
-#[derive(Clone, Copy)]
-struct Link {
-    from: usize,
-    to: usize,
-    port: &'static str,
-}
-
-impl Link {
-    fn all() -> impl Iterator<Item = Self> {
-        let pairs = (0..3).flat_map(|from| (0..3).map(move |to| (from, to)));
-        let pairs = pairs.filter(|(from, to)| from != to);
-        pairs.flat_map(|(from, to)| ["raft", "client"].map(|port| Self { from, to, port }))
-    }
-
-    fn name(self) -> String {
-        format!("{}>{}:{}", self.from, self.to, self.port)
-    }
-}
-
-/// The nodes reach each other through the fault proxy. The first one is the preferred leader, and leads.
-async fn linked(arguments: &[&str]) -> (Cluster, Arc<Links>) {
-    let mut cluster = Cluster::with(&[&["--leader-region", "r1"], arguments].concat(), true).await;
-    let spec = |link: Link| {
-        let to = &cluster.nodes[link.to];
-        let target = if link.port == "raft" {
-            &to.raft
-        } else {
-            &to.client
-        };
-        LinkSpec {
-            name: link.name(),
-            from: link.from.to_string(),
-            to: link.to.to_string(),
-            listen: "127.0.0.1:0".parse().unwrap(),
-            target: target.parse().unwrap(),
-            base: Condition::default(),
-        }
-    };
-    let links = Links::open(Link::all().map(spec).collect()).unwrap();
-    for link in links.views() {
-        let via = [
-            "--via".to_owned(),
-            format!("{}={}", link.target, link.listen),
-        ];
-        cluster.nodes[link.from.parse::<usize>().unwrap()]
-            .arguments
-            .extend(via);
-    }
-    cluster
-        .restart_all(async |cluster, at| cluster.kill(at))
-        .await;
-    cluster.first_election_ends().await;
-    until("the first node to lead", async || {
-        let leader = &cluster.nodes[cluster.leader().await].http;
-        let transfer = leader.post(paths::admin::TRANSFER_LEADER, serde_json::json!({"to": 1}));
-        let answer = transfer.try_send().await;
-        answer.is_ok_and(|answer| answer.text.contains("unchanged"))
-    })
-    .await;
-    (cluster, links)
-}
-
-fn impair(links: &Links, condition: Condition, is_hit: impl Fn(&Link) -> bool) {
-    let fault = Fault {
-        links: Link::all().filter(is_hit).map(Link::name).collect(),
-        condition,
-        lease_ms: 120_000,
-    };
-    links.set(FAULT, fault).unwrap();
-}
 
 /// The leader that the last node follows, which no test impairs.
 async fn followed(cluster: &Cluster) -> Option<usize> {
@@ -171,6 +98,42 @@ async fn a_leader_that_refuses_only_new_clients_hands_over() {
     impair(&links, refuse, |link| link.to == 0 && link.port == "client");
     leader_leaves(&cluster, 0).await;
     leader_raises(&cluster, "unhealthy: node 1 in r1 does not respond").await;
+}
+
+fn narrow() -> Condition {
+    Condition::both_ways(Impairment {
+        bytes_per_s: NonZeroU64::new(2_000),
+        ..Impairment::default()
+    })
+}
+
+/// It commits all that arrives, but hardly a checkout does.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_with_almost_no_bandwidth_for_requests_hands_over() {
+    let (cluster, links) = linked(&[]).await;
+    impair(&links, narrow(), |link| link.to == 0);
+    leader_leaves(&cluster, 0).await;
+    leader_raises(&cluster, "unhealthy: node 1 in r1 does not respond").await;
+    links.heal(FAULT);
+    alarms_end(&cluster).await;
+}
+
+/// Heartbeats still pass, and no follower can get the whole log.
+#[tokio::test(flavor = "multi_thread")]
+async fn a_leader_with_almost_no_bandwidth_to_its_followers_steps_down() {
+    let (cluster, links) = linked(&["--election-ms", "1500"]).await;
+    let client = cluster.client();
+    receive(&client, "lamp", 100).await;
+    impair(&links, narrow(), |link| link.from == 0);
+    let lamp = PurchaseRequest {
+        memo: Some(Memo(vec![7; 30_000].into())),
+        ..purchase(Uuid::now_v7(), "lamp", 1)
+    };
+    assert!(is_ok(&client.purchase(&context(), &lamp).await.unwrap()));
+    leader_leaves(&cluster, 0).await;
+    leader_raises(&cluster, "node 1 in r1 had too little bandwidth").await;
+    links.heal(FAULT);
+    cluster.level().await;
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -264,10 +227,7 @@ async fn links_that_are_slow_within_the_election_timeout_cause_no_election_and_n
     let (cluster, links) = linked(&["--election-ms", "1500"]).await;
     let buyers = Buyers::start(&cluster).await;
     let term = cluster.view(0).await.unwrap().term;
-    let slow = Condition::both_ways(Impairment {
-        latency_us: ONE_WAY.as_micros().try_into().unwrap(),
-        ..Impairment::default()
-    });
+    let slow = delay(ONE_WAY);
     impair(&links, slow, |link| link.from == 0 || link.to == 0);
     for _ in 0..10 {
         buyers.buy(8).await;

@@ -11,7 +11,7 @@ mod nightly {
     use inventory_api::{AdminClient, Consistency, NodeStatus, paths};
     use test_support::{eventually, until};
 
-    use crate::cluster::{Cluster, context, receive, sku};
+    use crate::cluster::{Cluster, assert_sells_in_batch, context, receive, sku};
 
     const NEW: usize = 0;
     const OLD: usize = 1;
@@ -94,7 +94,10 @@ mod nightly {
         }
 
         async fn write(&mut self) {
-            receive(&self.cluster.client(), "cup", 1).await;
+            // Entries with attempts, and the offers of early commits, reach both releases.
+            let client = self.cluster.client_near((self.received % 3) as usize);
+            receive(&client, "cup", 2).await;
+            assert_sells_in_batch(&client, "cup").await;
             self.received += 1;
         }
 

@@ -17,7 +17,7 @@ use super::{
 use crate::{ClusterView, LEADER_HEADER, Outcome, Refusal, TERM_HEADER, paths};
 
 /// Time limit of one attempt. A node answers a proposal within 4 s.
-const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(4_500);
+pub(super) const ATTEMPT_TIMEOUT: Duration = Duration::from_millis(4_500);
 
 /// First and longest pause between two attempts. Each pause is twice as long as the one before.
 const FIRST_PAUSE: Duration = Duration::from_millis(10);
@@ -36,10 +36,10 @@ const VIEW_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Largest response: a page of 200 reservations with the largest memos (9 MB) and 256 lines each
 /// (15 MB).
-const MAX_ANSWER_BYTES: usize = 64 * 1024 * 1024;
+pub(super) const MAX_ANSWER_BYTES: usize = 64 * 1024 * 1024;
 
 /// The result of one attempt.
-enum Attempt {
+pub(super) enum Attempt {
     Answered(StatusCode, Bytes),
     /// The node certainly did not execute the call. Another node may do it.
     NotExecuted,
@@ -136,22 +136,16 @@ impl InventoryClient {
             None => self.deadline,
         };
         let shows_position = body.is_some() || path == paths::admin::PLACEMENT;
-        let witness = self.witness.as_deref().filter(|_| shows_position);
         loop {
             let left = self.deadline.saturating_sub(began.elapsed());
+            let limit = left.min(ATTEMPT_TIMEOUT);
             let leader = self.members.leader();
             let mut untrusted = None;
             let attempt = match &leader.address {
                 _ if any => {
-                    self.attempt(
-                        context,
-                        &self.members.any(),
-                        path,
-                        body,
-                        None,
-                        left.min(ATTEMPT_TIMEOUT),
-                    )
-                    .await
+                    let address = self.members.any();
+                    let request = request(context, &address, path, body);
+                    self.attempt(&address, request, false, limit).await
                 }
                 None => {
                     let left = last_start.saturating_sub(began.elapsed());
@@ -164,13 +158,22 @@ impl InventoryClient {
                     untrusted = self.members.untrusted();
                     Attempt::NotExecuted
                 }
-                Some(address) => tokio::select! {
-                    attempt = self.attempt(context, address, path, body, witness, left.min(ATTEMPT_TIMEOUT)) => attempt,
-                    () = async {
-                        tokio::time::sleep(SLOW).await;
-                        self.find_another_leader(context, &leader).await;
-                    } => Attempt::Unknown,
-                },
+                Some(address) => {
+                    let request = request(context, address, path, body);
+                    let attempt = async {
+                        match self.node_for_early_answer(address, path) {
+                            Some(near) => self.race(context, address, &near, request, limit).await,
+                            None => self.attempt(address, request, shows_position, limit).await,
+                        }
+                    };
+                    tokio::select! {
+                        attempt = attempt => attempt,
+                        () = async {
+                            tokio::time::sleep(SLOW).await;
+                            self.find_another_leader(context, &leader).await;
+                        } => Attempt::Unknown,
+                    }
+                }
             };
             match attempt {
                 Attempt::Answered(status, bytes) => return Ok((status, bytes)),
@@ -196,10 +199,8 @@ impl InventoryClient {
 
     /// Asks one node for its view, with one attempt.
     pub async fn view_of(&self, context: &CallContext, address: &str) -> Option<ClusterView> {
-        match self
-            .attempt(context, address, paths::CLUSTER, None, None, VIEW_TIMEOUT)
-            .await
-        {
+        let request = request(context, address, paths::CLUSTER, None);
+        match self.attempt(address, request, false, VIEW_TIMEOUT).await {
             Attempt::Answered(_, bytes) => serde_json::from_slice(&bytes).ok(),
             _ => None,
         }
@@ -282,20 +283,19 @@ impl InventoryClient {
         }
     }
 
-    async fn attempt(
+    pub(super) async fn attempt(
         &self,
-        context: &CallContext,
         address: &str,
-        path: &str,
-        body: Option<&Bytes>,
-        witness: Option<&Witness>,
+        request: http::Result<Request<RequestBody>>,
+        shows_position: bool,
         limit: Duration,
     ) -> Attempt {
         // Ignore an invalid address, because another one may be valid.
-        let Ok(request) = request(context, address, path, body) else {
+        let Ok(request) = request else {
             self.members.failed(address);
             return Attempt::NotExecuted;
         };
+        let witness = self.witness.as_deref().filter(|_| shows_position);
         timeout(limit, self.exchange(address, request, witness))
             .await
             .unwrap_or_else(|_| {

@@ -96,6 +96,11 @@ impl Members {
         inner.addresses.get(inner.next).cloned().unwrap_or_default()
     }
 
+    /// The first node, which is the nearest one.
+    pub(super) fn nearest(&self) -> Option<String> {
+        self.lock().addresses.first().cloned()
+    }
+
     /// All nodes except the first `known`. The list only grows.
     pub(super) fn after(&self, known: usize) -> Vec<String> {
         self.lock().addresses.iter().skip(known).cloned().collect()

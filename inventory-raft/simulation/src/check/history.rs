@@ -15,7 +15,8 @@ use super::steps::{CommandKey, Steps, key};
 pub(crate) struct History {
     /// Number of completed operations.
     pub(crate) operations: usize,
-    /// The newest log entry that a client knows, by an outcome or by a read.
+    /// The newest log entry that a client may know. A client can wait for its outcome at any node, so it is
+    /// the newest one that a node has applied.
     pub(crate) known: u64,
     /// How often clients have sent each command.
     sent: BTreeMap<CommandKey, usize>,
@@ -34,7 +35,7 @@ impl History {
         self.operations += 1;
         if let Some(key) = key(command) {
             *self.sent.entry(key).or_default() += 1;
-            self.known = self.known.max(steps.acknowledged(key, outcome)?);
+            steps.acknowledged(key, outcome)?;
         }
         Ok(())
     }
@@ -43,7 +44,6 @@ impl History {
     /// `known`.
     pub(crate) fn read(&mut self, known: u64, index: u64) -> Result<(), String> {
         self.operations += 1;
-        self.known = self.known.max(index);
         let stale = || {
             format!(
                 "a read is not linearizable: it shows entry {index}, but a client already knew entry {known}"

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use inventory_raft::{
     ledger::{Command, Frozen, Inventory, Outcome},
-    simulation::{AppliedEntry, Node, NodeStatus, Position, StoredVote},
+    simulation::{AppliedEntry, Node, NodeStatus, Position, StoredVote, WrittenEntry},
 };
 use storefront_types::Sku;
 use uuid::Uuid;
@@ -86,7 +86,7 @@ fn same_decision(one: &Outcome, other: &Outcome) -> bool {
     (one.code, &one.lines, one.expires_at) == (other.code, &other.lines, other.expires_at)
 }
 
-fn describe(position: Position) -> String {
+pub(super) fn describe(position: Position) -> String {
     format!(
         "entry {} of term {} by node {}",
         position.index, position.term, position.leader
@@ -105,8 +105,11 @@ impl Steps {
     }
 
     /// A node writes entries to its log. The same position must have the same content in all logs.
-    pub(crate) fn written(&mut self, node: u64, entries: &[(Position, Content)]) -> Checked {
-        for (position, content) in entries {
+    pub(crate) fn written(&mut self, node: u64, entries: &[WrittenEntry]) -> Checked {
+        for WrittenEntry {
+            position, content, ..
+        } in entries
+        {
             if self
                 .written
                 .insert(*position, *content)
@@ -303,15 +306,15 @@ impl Steps {
         Ok(())
     }
 
-    /// Checks that the log has the outcome that a client got. Returns its log index.
-    pub(crate) fn acknowledged(&self, key: CommandKey, outcome: &Outcome) -> Result<u64, String> {
+    /// Checks that the log has the outcome that a client got.
+    pub(crate) fn acknowledged(&self, key: CommandKey, outcome: &Outcome) -> Checked {
         let decided = self.decided.get(&key).map_or(&[][..], Vec::as_slice);
-        let same = decided
-            .iter()
-            .find(|(_, decided)| same_decision(decided, outcome));
-        same.map(|(index, _)| *index).ok_or_else(|| {
-            format!("a client got {outcome:?} for {key:?}, but the log has {decided:?}")
-        })
+        match decided.iter().any(|(_, one)| same_decision(one, outcome)) {
+            true => Ok(()),
+            false => Err(format!(
+                "a client got {outcome:?} for {key:?}, but the log has {decided:?}"
+            )),
+        }
     }
 
     /// All nodes refused a command, so the log must not have it.

@@ -98,9 +98,32 @@ mod nightly {
         println!("{}", ran.out);
     }
 
+    const TOO_EARLY: &str = "before it was committed";
+
+    #[test]
+    fn each_wrong_rule_for_early_commits_is_found() {
+        for (bug, by) in [
+            ("offer-before-sync", TOO_EARLY),
+            ("commit-before-sync", TOO_EARLY),
+            ("read-ignores-offers", "is not linearizable"),
+            ("offer-of-earlier-term", TOO_EARLY),
+            ("offer-outlives-leader", TOO_EARLY),
+            ("offer-to-learner", TOO_EARLY),
+            ("offer-among-many-voters", TOO_EARLY),
+            ("offer-by-old-membership", TOO_EARLY),
+        ] {
+            let nodes = match bug {
+                "offer-among-many-voters" => "--nodes=5",
+                _ => "--nodes=3",
+            };
+            is_found(&["--seeds=500", nodes, &format!("--bug={bug}")], &[by]);
+        }
+    }
+
     #[test]
     fn an_acknowledgement_before_the_sync_is_found() {
         let by = [
+            TOO_EARLY,
             "was committed before",
             "a committed entry changed",
             "with another content",

@@ -58,7 +58,7 @@ async fn link(folder: &std::path::Path, status: StatusCode) -> PeerLink {
         known_peers,
         reports: PeerReports::default(),
     };
-    let network = NetworkFactory::new(auth, QuorumContact::default(), RPC_TIMEOUT, None);
+    let network = NetworkFactory::new(auth, Contacts::default(), RPC_TIMEOUT, None);
     network.link(
         2,
         &Peer {

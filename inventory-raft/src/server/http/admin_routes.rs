@@ -1,6 +1,6 @@
 //! The admin API. Some requests are for one node, and others for the leader.
 
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
 use axum::{
     Json, Router,
@@ -113,6 +113,8 @@ async fn status(State(api): State<Arc<Api>>) -> Json<NodeStatus> {
     let monitor = api.monitor.status();
     let view = node.view();
     let progress = node.log_progress();
+    let round_trips = node.condition().round_trips().into_iter();
+    let ms = |time: Duration| u64::try_from(time.as_millis()).unwrap_or(u64::MAX);
     Json(NodeStatus {
         node_id: node.node_id,
         cluster_id: node.cluster_id.to_string(),
@@ -128,6 +130,7 @@ async fn status(State(api): State<Arc<Api>>) -> Json<NodeStatus> {
         data_bytes: monitor.data,
         free_bytes: monitor.free_disk,
         alarms: api.monitor.alarms(),
+        round_trips_ms: round_trips.map(|(id, time)| (id, ms(time))).collect(),
     })
 }
 

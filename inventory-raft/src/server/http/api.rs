@@ -8,6 +8,7 @@ use inventory_api::{Accepted, OutcomeCode};
 use storefront_service::ProblemResponse;
 use storefront_types::{Problem, ProblemType};
 use tokio_util::sync::CancellationToken;
+use uuid::Uuid;
 
 use super::{convert, error, loss_guard::LossGuard};
 use crate::{
@@ -40,7 +41,7 @@ impl Api {
         let id = command.id().unwrap_or_default();
         let view = self.node.view();
         match self
-            .submit(vec![command], &view)
+            .submit(vec![command], None, &view)
             .await
             .map(|mut outcomes| outcomes.pop())
         {
@@ -54,6 +55,7 @@ impl Api {
     pub(super) async fn submit(
         &self,
         commands: Vec<Command>,
+        attempt: Option<Uuid>,
         view: &View,
     ) -> Result<Vec<Outcome>, Response> {
         let sells = |command| {
@@ -63,7 +65,7 @@ impl Api {
         if self.node.is_leader() && commands.iter().any(sells) && self.holds_sales() {
             return Err(error::sales_held(view));
         }
-        self.submit_even_if_restored(commands, view).await
+        self.submit_even_if_restored(commands, attempt, view).await
     }
 
     /// Until `orders reconcile` has run.
@@ -79,6 +81,7 @@ impl Api {
     pub(super) async fn submit_even_if_restored(
         &self,
         commands: Vec<Command>,
+        attempt: Option<Uuid>,
         view: &View,
     ) -> Result<Vec<Outcome>, Response> {
         if !self.node.is_leader() {
@@ -88,7 +91,7 @@ impl Api {
             return Err(error::no_space(view));
         }
         self.batcher
-            .submit(commands)
+            .submit_attempt(commands, attempt)
             .await
             .map_err(|failed| error::submit_error(&failed, &self.node.view()))
     }
@@ -96,7 +99,7 @@ impl Api {
     pub(super) async fn configure(&self, setting: Setting) -> Result<Response, Response> {
         let view = self.node.view();
         let outcomes = self
-            .submit(vec![Command::Configure(setting)], &view)
+            .submit(vec![Command::Configure(setting)], None, &view)
             .await?;
         if outcomes.iter().any(|done| done.code != OutcomeCode::Ok) {
             let problem = Problem::new(ProblemType::CommandRefused)

@@ -3,9 +3,10 @@
 use std::{sync::Arc, time::Duration};
 
 use axum::{
-    extract::State,
+    extract::{Path, State},
     response::{IntoResponse, Response},
 };
+use http::HeaderMap;
 use inventory_api::{
     CheckoutBatch, CheckoutDecision, CheckoutIntent, CheckoutLookup, CheckoutOutcome,
     CommandRequest, Consistency, MAX_BATCH_COMMANDS, MAX_CHECKOUT_NAMES, MAX_LINES, MAX_PREFERRED,
@@ -16,11 +17,11 @@ use storefront_types::{Problem, ProblemType};
 use super::{
     api::Api,
     command_routes::{command, invalid, lines, ttl},
-    error,
+    early_answer, error,
 };
 use crate::{
     clock,
-    ledger::{CHECKOUT_SET, Checkout, Command, Intent, LogTime},
+    ledger::{CHECKOUT_SET, Checkout, Command, Intent, LogTime, Outcome},
     storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
 };
 
@@ -101,9 +102,11 @@ fn add(
 /// Decides for each checkout whether it is new, repeated or late, and holds or sells the lines of a new
 /// one. Safe to repeat.
 #[utoipa::path(post, path = inventory_api::paths::CHECKOUTS, request_body = CheckoutBatch,
+    params(("Inventory-Attempt" = Option<uuid::Uuid>, Header, description = "A new random id, to ask a nearer node for the response")),
     responses((status = 200, body = Vec<CheckoutOutcome>), (status = 404, body = Problem)))]
 pub(super) async fn checkouts(
     State(api): State<Arc<Api>>,
+    headers: HeaderMap,
     StrictJson(batch): StrictJson<CheckoutBatch, MAX_BATCH_BODY_BYTES>,
 ) -> Answer {
     check_known(&api)?;
@@ -123,14 +126,34 @@ pub(super) async fn checkouts(
         return Err(invalid("checkouts", reason).into_response());
     }
     let view = api.node.view();
-    let outcomes = api.submit(commands, &view).await?;
-    let outcomes = outcomes.into_iter().filter_map(|outcome| outcome.checkout);
-    let answer = |(outcome, is_turned_away): (Box<CheckoutOutcome>, bool)| match outcome.decision {
-        CheckoutDecision::Nothing if is_turned_away => CheckoutDecision::Stale.into(),
-        _ => *outcome,
-    };
-    let outcomes: Vec<CheckoutOutcome> = outcomes.zip(turned_away).map(answer).collect();
+    // Other nodes do not know that this one is full, so their response would differ.
+    let attempt = early_answer::attempt_of(&headers).filter(|_| !turned_away.contains(&true));
+    let mut outcomes = of_checkouts(api.submit(commands, attempt, &view).await?);
+    for (outcome, is_turned_away) in outcomes.iter_mut().zip(turned_away) {
+        if is_turned_away && outcome.decision == CheckoutDecision::Nothing {
+            *outcome = CheckoutDecision::Stale.into();
+        }
+    }
     Ok(error::found(outcomes, &view))
+}
+
+/// Without the outcomes of the allowances.
+fn of_checkouts(outcomes: impl IntoIterator<Item = Outcome>) -> Vec<CheckoutOutcome> {
+    let outcomes = outcomes.into_iter();
+    outcomes.filter_map(|of| Some(*of.checkout?)).collect()
+}
+
+/// Waits up to 4 s until this node applies the checkouts with this `Inventory-Attempt`, and responds as the
+/// leader does. A `404` says nothing about them.
+#[utoipa::path(get, path = inventory_api::paths::CHECKOUTS_ATTEMPT, params(("attempt" = uuid::Uuid, Path)),
+    responses((status = 200, body = Vec<CheckoutOutcome>), (status = 404, body = Problem)))]
+pub(super) async fn checkouts_attempt(
+    State(api): State<Arc<Api>>,
+    Path(attempt): Path<String>,
+) -> Result<Response, ProblemResponse> {
+    let decided = early_answer::decided(&api, &attempt).await?;
+    let outcomes = of_checkouts(decided.into_iter().map(|(_, outcome)| outcome));
+    Ok(error::found(outcomes, &api.node.view()))
 }
 
 /// The result of a key, or else the cart's sale, its close or its last hold. Linearizable by default.

@@ -19,9 +19,10 @@ use tokio::sync::Semaphore;
 use utoipa_axum::{router::OpenApiRouter, routes};
 use uuid::Uuid;
 
-use super::{api::Api, convert, error};
+use super::{api::Api, convert, early_answer, error};
 use crate::{
     ledger::{Command, Line},
+    raft::{Decided, View},
     storage::limits::{MAX_BATCH_BODY_BYTES, MAX_COMMAND_BODY_BYTES},
 };
 
@@ -40,6 +41,7 @@ pub(super) fn routes() -> OpenApiRouter<Arc<Api>> {
         .routes(routes!(extend))
         .routes(routes!(acknowledge))
         .routes(routes!(batch))
+        .routes(routes!(batch_attempt))
 }
 
 async fn run(api: &Api, status: StatusCode, request: CommandRequest) -> Answer {
@@ -304,13 +306,24 @@ async fn correct(State(api): State<Arc<Api>>, StrictJson(body): Body<CorrectRequ
 }
 
 /// Runs many commands in order. Each has its own outcome.
-#[utoipa::path(post, path = inventory_api::paths::BATCH, request_body = BatchRequest, responses((status = 200, body = BatchResponse)))]
+#[utoipa::path(post, path = inventory_api::paths::BATCH, request_body = BatchRequest,
+    params(("Inventory-Attempt" = Option<Uuid>, Header, description = "A new random id, to ask a nearer node for the response")),
+    responses((status = 200, body = BatchResponse)))]
 async fn batch(
     State(api): State<Arc<Api>>,
     headers: HeaderMap,
     JsonText(text): JsonText<MAX_BATCH_BODY_BYTES>,
 ) -> Answer {
-    run_batch(text, &api, Preference::of(&headers), false).await
+    run_batch(text, &api, &headers, false).await
+}
+
+/// Waits up to 4 s until this node applies the batch with this `Inventory-Attempt`, and responds as the
+/// leader does. A `404` says nothing about the batch.
+#[utoipa::path(get, path = inventory_api::paths::BATCH_ATTEMPT, params(("attempt" = Uuid, Path)),
+    responses((status = 200, body = BatchResponse), (status = 404, body = Problem)))]
+async fn batch_attempt(State(api): State<Arc<Api>>, Path(attempt): Path<String>) -> Answer {
+    let decided = early_answer::decided(&api, &attempt).await?;
+    Ok(batch_response(decided, api.node.view()).await)
 }
 
 /// The same for `orders reconcile`, which sells lost orders again before anybody else may buy.
@@ -318,36 +331,33 @@ pub(super) async fn reconcile_batch(
     State(api): State<Arc<Api>>,
     JsonText(text): JsonText<MAX_BATCH_BODY_BYTES>,
 ) -> Answer {
-    run_batch(text, &api, Preference(None), true).await
+    run_batch(text, &api, &HeaderMap::new(), true).await
 }
 
-async fn run_batch(
-    text: bytes::Bytes,
-    api: &Api,
-    preference: Preference,
-    reconciles: bool,
-) -> Answer {
+async fn run_batch(text: bytes::Bytes, api: &Api, headers: &HeaderMap, reconciles: bool) -> Answer {
+    let preference = Preference::of(headers);
+    let attempt = early_answer::attempt_of(headers);
     // The JSON of a batch takes milliseconds. Meanwhile, this thread could answer no peer.
     let (ids, commands) = on_other_thread(move || commands_of(&text, &preference)).await?;
     let view = api.node.view();
     let submitted = match reconciles {
-        true => api.submit_even_if_restored(commands, &view).await,
-        false => api.submit(commands, &view).await,
+        true => api.submit_even_if_restored(commands, attempt, &view).await,
+        false => api.submit(commands, attempt, &view).await,
     };
-    match submitted {
-        Ok(outcomes) => {
-            let respond = move || {
-                let outcomes = ids
-                    .into_iter()
-                    .zip(outcomes)
-                    .map(|(id, outcome)| convert::outcome(id, outcome))
-                    .collect();
-                error::found(BatchResponse { outcomes }, &view)
-            };
-            Ok(on_other_thread(respond).await)
-        }
-        Err(refusal) => Ok(refusal),
-    }
+    Ok(match submitted {
+        Ok(outcomes) => batch_response(ids.into_iter().zip(outcomes).collect(), view).await,
+        Err(refusal) => refusal,
+    })
+}
+
+async fn batch_response(decided: Decided, view: Arc<View>) -> Response {
+    on_other_thread(move || {
+        let outcomes = decided.into_iter();
+        let outcomes = outcomes.map(|(id, outcome)| convert::outcome(id, outcome));
+        let outcomes = outcomes.collect();
+        error::found(BatchResponse { outcomes }, &view)
+    })
+    .await
 }
 
 /// Batches whose JSON is read or written at the same time. More would take memory, and processor
