@@ -182,9 +182,11 @@ impl Queue {
     /// Adds nothing if a message with this id, kind and channel exists. So all instances can add the
     /// same one.
     pub(crate) async fn add_once(&self, id: Uuid, request: Request<'_>) -> Result<(), sqlx::Error> {
+        // A code does not wait for a standby, which may be far away. After a failover, the shopper asks again.
         let insert = sqlx::query(
             "insert into message (event_id, kind, channel, recipient, language, data, expires_at)
-             values ($1, $2, $3, $4, $5, $6, now() + make_interval(secs => $7))
+             select $1, $2, $3, $4, $5, $6, now() + make_interval(secs => $7)
+             where case when $8 then set_config('synchronous_commit', 'local', true) is not null else true end
              on conflict (event_id, kind, channel) do nothing",
         );
         let insert = insert
@@ -196,6 +198,7 @@ impl Queue {
         let added = insert
             .bind(Json(request.data))
             .bind(request.valid.as_secs_f64())
+            .bind(request.kind == kind::CODE)
             .execute(&self.sql)
             .await?;
         if added.rows_affected() > 0 {

@@ -12,7 +12,7 @@ use super::{
     contact::Contact,
     request::Asker,
 };
-use crate::profile;
+use crate::{database::local_commit, profile};
 
 /// Wrong attempts until a short code is worthless.
 const ATTEMPTS: i32 = 5;
@@ -47,7 +47,7 @@ pub(super) enum Owner {
     New,
 }
 
-/// Replaces the last code of the browser.
+/// Replaces the last code of the browser. A failover may lose it, and the shopper then asks again.
 pub(super) async fn save_code(
     sql: &Pool,
     address: &str,
@@ -59,30 +59,24 @@ pub(super) async fn save_code(
         Length::Short => ATTEMPTS,
         Length::Long => ATTEMPTS_OF_LONG,
     };
-    let save = sqlx::query(
-        "insert into browser_code (address, browser, client, hash, attempts_left, expires_at)
-         values ($1, $2, $3, $4, $5, now() + make_interval(mins => $6))
-         on conflict (address, browser) do update
-         set client = excluded.client, hash = excluded.hash, attempts_left = excluded.attempts_left, expires_at = excluded.expires_at",
-    );
+    // A short code never replaces a long one, which somebody may still need.
+    let save = sqlx::query(concat!(
+        "with own as (
+             insert into browser_code (address, browser, client, hash, attempts_left, expires_at)
+             values ($1, $2, $3, $4, $5, now() + make_interval(mins => $6))
+             on conflict (address, browser) do update
+             set client = excluded.client, hash = excluded.hash, attempts_left = excluded.attempts_left, expires_at = excluded.expires_at
+             returning address, hash, attempts_left, expires_at
+         )
+         insert into sign_in_code (address, hash, attempts_left, expires_at) select * from own where ",
+        local_commit!(),
+        " on conflict (address) do update
+         set hash = excluded.hash, attempts_left = excluded.attempts_left, expires_at = excluded.expires_at
+         where excluded.attempts_left > $7 or sign_in_code.attempts_left <= $7 or sign_in_code.expires_at < now()",
+    ));
     save.bind(address)
         .bind(asker.session.unwrap_or_else(Uuid::new_v4))
         .bind(&asker.client)
-        .bind(&hash[..])
-        .bind(attempts)
-        .bind(i32::from(code.length().valid_minutes()))
-        .execute(sql)
-        .await?;
-    // A short code never replaces a long one, which somebody may still need.
-    let share = sqlx::query(
-        "insert into sign_in_code (address, hash, attempts_left, expires_at)
-         values ($1, $2, $3, now() + make_interval(mins => $4))
-         on conflict (address) do update
-         set hash = excluded.hash, attempts_left = excluded.attempts_left, expires_at = excluded.expires_at
-         where excluded.attempts_left > $5 or sign_in_code.attempts_left <= $5 or sign_in_code.expires_at < now()",
-    );
-    share
-        .bind(address)
         .bind(&hash[..])
         .bind(attempts)
         .bind(i32::from(code.length().valid_minutes()))
@@ -272,10 +266,12 @@ async fn open_in(
             .await?;
         id
     };
-    let proved = sqlx::query(
-        "insert into contact (address, account_id) values ($1, $2)
-         on conflict (address) do update set last_used_at = now(), wrong_postcodes = 0",
-    );
+    // The commit of the new session covers this one.
+    let proved = sqlx::query(concat!(
+        "insert into contact (address, account_id) select $1, $2 where ",
+        local_commit!(),
+        " on conflict (address) do update set last_used_at = now(), wrong_postcodes = 0",
+    ));
     proved
         .bind(contact.as_str())
         .bind(id)

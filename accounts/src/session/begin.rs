@@ -30,15 +30,9 @@ impl Accounts {
         proved: Option<&str>,
     ) -> Answer {
         let device = device::of(headers);
-        let session = store::begin(&self.sql, profile.id, &device)
+        let session = store::prepare(&self.sql, profile.id, &device)
             .await
             .map_err(|error| database_error(&error))?;
-        if session.is_new_device {
-            self.warn(context, &profile, device).await;
-        }
-        self.consents
-            .refresh(context, std::slice::from_mut(&mut profile))
-            .await;
         let now = OffsetDateTime::now_utc();
         let mut claims = Claims::of_shopper(profile.id, session.id, &session.home, now);
         let sender = self.claims(headers);
@@ -46,14 +40,21 @@ impl Accounts {
             claims = claims.with_guest(guest.sub, now);
         }
         let session_token = self.keys.sign(&claims);
-        let main = profile.email.as_deref().or(profile.phone_number.as_deref());
-        let prepared = match proved.or(main) {
-            Some(address) => {
+        let main = profile.email.clone().or(profile.phone_number.clone());
+        let notice = new_device_notice(&profile, &device).filter(|_| session.is_new_device);
+        // Each of them may wait for a standby on another continent.
+        let (begun, prepared, (), ()) = tokio::join!(
+            store::begin(&self.sql, profile.id, session.id, &device),
+            async {
+                let address = proved.or(main.as_deref())?;
                 self.prepare_join(context, headers, &session_token, address)
                     .await
-            }
-            None => None,
-        };
+            },
+            self.warn(context, notice),
+            self.consents
+                .refresh(context, std::slice::from_mut(&mut profile)),
+        );
+        begun.map_err(|error| database_error(&error))?;
         let mut response = private(
             StatusCode::OK,
             &SignInResponse {
@@ -70,25 +71,26 @@ impl Accounts {
         Ok(response)
     }
 
-    /// Tells the shopper about a sign-in on a new device. A failure does not end the sign-in.
-    async fn warn(&self, context: &CallContext, profile: &Profile, device: String) {
-        let email = profile.email.clone().map(Recipient::Email);
-        let Some(to) = email.or_else(|| profile.phone_number.clone().map(Recipient::PhoneNumber))
-        else {
-            return;
-        };
-        let notice = NoticeRequest {
-            to,
-            language: profile.language.clone(),
-            kind: NoticeKind::NewDevice,
-            details: NoticeDetails {
-                device,
-                at: OffsetDateTime::now_utc(),
-                way: String::new(),
-            },
-        };
-        if let Err(error) = self.notifications.send_notice(context, &notice).await {
+    /// A failure does not end the sign-in.
+    async fn warn(&self, context: &CallContext, notice: Option<NoticeRequest>) {
+        if let Some(notice) = notice
+            && let Err(error) = self.notifications.send_notice(context, &notice).await
+        {
             tracing::warn!(%error, "a shopper gets no notice about a new device");
         }
     }
+}
+
+fn new_device_notice(profile: &Profile, device: &str) -> Option<NoticeRequest> {
+    let email = profile.email.clone().map(Recipient::Email);
+    Some(NoticeRequest {
+        to: email.or_else(|| profile.phone_number.clone().map(Recipient::PhoneNumber))?,
+        language: profile.language.clone(),
+        kind: NoticeKind::NewDevice,
+        details: NoticeDetails {
+            device: device.to_owned(),
+            at: OffsetDateTime::now_utc(),
+            way: String::new(),
+        },
+    })
 }

@@ -14,8 +14,8 @@ const MAX_SESSIONS: i64 = 100;
 /// Entries in one response.
 const MAX_ENDED: i64 = 10_000;
 
-/// A new session.
-pub(crate) struct Begun {
+/// A session that is not stored yet.
+pub(crate) struct NewSession {
     pub(crate) id: Uuid,
     /// The region with the account's cart.
     pub(crate) home: Region,
@@ -27,27 +27,36 @@ fn unreadable(error: impl std::error::Error + Send + Sync + 'static) -> sqlx::Er
     sqlx::Error::Decode(Box::new(error))
 }
 
-pub(crate) async fn begin(
+pub(crate) async fn prepare(
     sql: &Pool,
     account: ShopperId,
     device: &str,
-) -> Result<Begun, sqlx::Error> {
+) -> Result<NewSession, sqlx::Error> {
     let id = new_session_id()
         .map_err(|error| sqlx::Error::Io(std::io::Error::other(error.to_string())))?;
-    let begin = sqlx::query_as::<_, (String, bool)>(
-        "with earlier as (
-             select count(*) as count, count(*) filter (where device = $3) as same from session where account_id = $2
-         ), new as (
-             insert into session (id, account_id, device) values ($1, $2, $3)
-         )
-         select home, earlier.count > 0 and earlier.same = 0 from account, earlier where id = $2",
+    let read = sqlx::query_as::<_, (String, bool)>(
+        "select home, (select coalesce(bool_and(device <> $2), false) from session where account_id = $1)
+         from account where id = $1",
     );
-    let (home, is_new_device) = begin
-        .bind(id)
-        .bind(account.uuid())
-        .bind(device)
-        .fetch_one(sql)
-        .await?;
+    let read = read.bind(account.uuid()).bind(device);
+    let (home, is_new_device) = read.fetch_one(sql).await?;
+    Ok(NewSession {
+        id,
+        home: home.parse().map_err(unreadable)?,
+        is_new_device,
+    })
+}
+
+/// Waits for a synchronous standby, which then also has the earlier commits of the sign-in.
+pub(crate) async fn begin(
+    sql: &Pool,
+    account: ShopperId,
+    id: Uuid,
+    device: &str,
+) -> Result<(), sqlx::Error> {
+    let insert = sqlx::query("insert into session (id, account_id, device) values ($1, $2, $3)");
+    let insert = insert.bind(id).bind(account.uuid()).bind(device);
+    insert.execute(sql).await?;
     let too_many = sqlx::query_scalar::<_, Uuid>(
         "select id from session where account_id = $1 order by last_used_at desc offset $2",
     );
@@ -59,11 +68,7 @@ pub(crate) async fn begin(
     {
         end(sql, account, old).await?;
     }
-    Ok(Begun {
-        id,
-        home: home.parse().map_err(unreadable)?,
-        is_new_device,
-    })
+    Ok(())
 }
 
 /// Notes that the session is in use. `None` if it has ended.
