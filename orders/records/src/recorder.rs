@@ -17,6 +17,7 @@ use crate::{
     effect::{SECOND_SALE, undo_sale},
     provision, sub_order_store,
     transitions::write_effects,
+    unpaid,
 };
 
 /// The checkout itself captures a payment right away. The recovery tries it after this time.
@@ -52,8 +53,7 @@ pub(crate) async fn record(sql: &Connections, batch: &[NewOrder]) -> Batched<()>
 /// Returns those of the orders that PostgreSQL has committed. This does not rely on the driver or
 /// the pool: a transaction without an id has written nothing, so all that it sees is committed.
 ///
-/// [`insert`] writes the rest of an order over the same connection. Only the awaited payment has
-/// another one.
+/// A stored order can lack its awaited payment, which format 4 wrote in a second transaction.
 pub(crate) async fn committed(sql: impl PgExecutor<'_>, ids: &[Uuid]) -> sqlx::Result<Vec<Uuid>> {
     let committed = sqlx::query_scalar(AssertSqlSafe(format!(
         "select id from unnest({IDS_PARAMETER}) as asked (id),
@@ -69,6 +69,9 @@ pub(crate) async fn committed(sql: impl PgExecutor<'_>, ids: &[Uuid]) -> sqlx::R
 /// of the inventory from a backup or a jump of its clock by two days. The first sale counts, and
 /// this returns the units of the second one to stock. The payment of the second one is voided by
 /// `Settlement`.
+///
+/// Each change of an order writes its awaited payment again, so a repetition adds only that of an unchanged
+/// order. Its lock waits for a change that is under way.
 ///
 /// The statement writes to PostgreSQL's log even if it inserts nothing. Only then does the commit
 /// wait for the synchronous standby, which may still lack an order that the primary already has.
@@ -116,6 +119,13 @@ pub(crate) async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result
              from jsonb_populate_recordset(null::seller_part, $25)
              where order_id not in (select id from other)
              on conflict do nothing
+         ), awaited as (
+             insert into awaited_payment (order_id, way, missing, until, cancel_at)
+             select order_id, way, missing, until, cancel_at
+             from jsonb_populate_recordset(null::awaited_payment, $26)
+             where order_id in (select id from placed)
+                 or order_id not in (select id from other) and (select true from shop_order where id = order_id and version = 1 for share)
+             on conflict do nothing
          ), events as (
              insert into outbox (topic, key, payload)
              select $15, placed.id::text, payload::jsonb
@@ -156,6 +166,7 @@ pub(crate) async fn insert(sql: &mut PgConnection, batch: &[NewOrder]) -> Result
         &orders.prices,
         &payments.waiting,
         Json(sub_order_store::placed(batch)) as _,
+        Json(unpaid::placed(batch)) as _,
     )
     .fetch_all(&mut *sql)
     .await?;

@@ -11,7 +11,7 @@ use storefront_types::{IdempotencyKey, OrderId, Page, ReservationId, ShopperId, 
 use time::OffsetDateTime;
 use uuid::Uuid;
 
-use crate::{columns::NewOrder, recorder, rows, unpaid};
+use crate::{columns::NewOrder, recorder, rows};
 
 /// Cheap to clone.
 #[derive(Clone)]
@@ -46,14 +46,7 @@ impl OrderStore {
 
     /// Records an accepted order with its items, payment and event. Safe to repeat.
     pub async fn record(&self, order: NewOrder) -> Result<(), DatabaseError> {
-        let is_awaited = order.content.priced.quote.pay_later.is_some();
-        let awaited = is_awaited.then(|| order.clone());
-        self.new.load_optional(order).await?;
-        // The inventory keeps the order until both are done.
-        match awaited {
-            Some(order) => unpaid::begin(&self.sql, &order).await,
-            None => Ok(()),
-        }
+        self.new.load_optional(order).await.map(drop)
     }
 
     /// Lets the inventory drop its copies of recorded orders, but only of those whose commit a second

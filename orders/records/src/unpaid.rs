@@ -5,6 +5,7 @@
 
 use orders_api::PaymentMethod;
 use orders_db::{Connections, DatabaseError, within};
+use serde::Serialize;
 use sqlx::{Connection, PgConnection};
 use storefront_types::OrderId;
 use time::OffsetDateTime;
@@ -20,45 +21,33 @@ use crate::{
 /// The `way` of an order without a payment method.
 pub(crate) const NO_METHOD: &str = "none";
 
-/// What an order waits for.
-struct Wait {
-    order: OrderId,
+/// A row of `awaited_payment`.
+#[derive(Serialize)]
+pub(crate) struct Wait {
+    order_id: OrderId,
     way: &'static str,
     missing: i64,
+    #[serde(with = "time::serde::rfc3339::option")]
     until: Option<OffsetDateTime>,
+    #[serde(with = "time::serde::rfc3339::option")]
     cancel_at: Option<OffsetDateTime>,
 }
 
-impl Wait {
-    async fn write(&self, sql: &mut PgConnection, statement: &'static str) -> sqlx::Result<()> {
-        let written = sqlx::query(statement)
-            .bind(self.order.uuid())
-            .bind(self.way)
-            .bind(self.missing)
-            .bind(self.until)
-            .bind(self.cancel_at);
-        written.execute(sql).await.map(drop)
-    }
-}
-
-/// Notes that a new order waits for its money. Safe to repeat, also after the order has changed.
-pub(crate) async fn begin(sql: &Connections, order: &NewOrder) -> Result<(), DatabaseError> {
-    let Some(bill) = Bill::of(&order.content.priced) else {
-        return Ok(());
+/// What those of the new orders wait for that are paid later.
+pub(crate) fn placed(orders: &[NewOrder]) -> Vec<Wait> {
+    let wait = |order: &NewOrder| {
+        let priced = &order.content.priced;
+        let bill = Bill::of(priced)?;
+        let since = OrderState::placed(priced).time_to_pay_began(order.content.placed_at());
+        Some(Wait {
+            order_id: order.id,
+            way: bill.way().as_str(),
+            missing: priced.quote.to_pay,
+            until: since.and_then(|since| bill.ends_at(since)),
+            cancel_at: since.and_then(|since| bill.cancels_at(since)),
+        })
     };
-    let since =
-        OrderState::placed(&order.content.priced).time_to_pay_began(order.content.placed_at());
-    let wait = Wait {
-        order: order.id,
-        way: bill.way().as_str(),
-        missing: order.content.priced.quote.to_pay,
-        until: since.and_then(|since| bill.ends_at(since)),
-        cancel_at: since.and_then(|since| bill.cancels_at(since)),
-    };
-    // Each change of the order writes the row again. The lock waits for a change that is under way.
-    let insert = "insert into awaited_payment (order_id, way, missing, until, cancel_at) select $1, $2, $3, $4, $5
-                  from shop_order where id = $1 and version = 1 for share on conflict do nothing";
-    within(async { wait.write(&mut *sql.acquire().await?, insert).await }).await
+    orders.iter().filter_map(wait).collect()
 }
 
 /// Notes what an order waits for now. Needs the order's lock.
@@ -73,7 +62,7 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sq
     let since = after.time_to_pay_began(order.placed_at);
     let since = since.filter(|_| missing > 0);
     let wait = Wait {
-        order: order.id,
+        order_id: order.id,
         way: match bill {
             Some(bill) => bill.way().as_str(),
             None if order.has_provider() => PaymentMethod::Online.as_str(),
@@ -87,7 +76,13 @@ pub(crate) async fn follow(sql: &mut PgConnection, order: &OrderAggregate) -> sq
     };
     let upsert = "insert into awaited_payment (order_id, way, missing, until, cancel_at) values ($1, $2, $3, $4, $5)
                   on conflict (order_id) do update set missing = $3, until = $4, cancel_at = $5";
-    wait.write(sql, upsert).await
+    let upsert = sqlx::query(upsert)
+        .bind(wait.order_id.uuid())
+        .bind(wait.way)
+        .bind(wait.missing)
+        .bind(wait.until)
+        .bind(wait.cancel_at);
+    upsert.execute(sql).await.map(drop)
 }
 
 /// Computes the row of an order again.
