@@ -25,7 +25,7 @@ pub(super) struct ShopArgs {
     #[arg(long)]
     name: Option<String>,
     /// The topology.json of a running topology. Or a topology to start for this run: three-regions,
-    /// one-region, ha, global, or a topology file
+    /// one-region, ha, central, global, or a topology file
     #[arg(long)]
     topology: Option<PathBuf>,
     /// The site file of a shop that the launcher does not run

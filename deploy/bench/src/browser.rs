@@ -189,8 +189,12 @@ impl Browser {
             order["payment_method"] = CARD.into();
         }
         let request = self.post(paths::CHECKOUT).json(&order);
-        let order = self.click((name, Floor::Commit), request, r#""status":"placed""#);
-        Ok(serde_json::from_str(&order.await?)?)
+        let order = self.click((name, Floor::Commit), request, r#""status":"#);
+        let order: Value = serde_json::from_str(&order.await?)?;
+        // The capture of a card may be quicker than the response.
+        let is_recorded = order["status"] == "placed" || order["status"] == "paid";
+        ensure!(is_recorded, "{name}: PostgreSQL does not have {order}");
+        Ok(order)
     }
 
     /// With goods of the shop and of a seller.
@@ -249,11 +253,9 @@ impl Browser {
             "contact",
             format!("{}@shopper.example", Uuid::now_v7().simple()),
         );
-        self.open(with_form(
-            self.post("/sign-in"),
-            std::slice::from_ref(&contact),
-        )?)
-        .await?;
+        let ask = with_form(self.post("/sign-in"), std::slice::from_ref(&contact))?;
+        let click = ("ask for a sign-in code", Floor::Crossing);
+        self.click(click, ask, "/sign-in/code").await?;
         let code = ("code", self.code_for(&contact.1).await?);
         let verify = with_form(self.post("/sign-in/code"), &[contact, code])?;
         let click = ("sign in, up to the checkout page", Floor::Crossing);

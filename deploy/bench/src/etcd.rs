@@ -11,6 +11,7 @@ use anyhow::{Context, ensure};
 use chaos::experiment::show;
 use deploy::Programs;
 use local_servers::{free_port, guarded};
+use serde_json::{Value, json};
 
 use super::drive::Round;
 
@@ -21,7 +22,8 @@ const START_LIMIT: Duration = Duration::from_secs(30);
 #[derive(Debug)]
 pub(super) struct Etcd {
     members: Vec<(String, Child)>,
-    load: PathBuf,
+    /// The load generator.
+    load: Option<PathBuf>,
     directory: PathBuf,
 }
 
@@ -72,26 +74,39 @@ impl Etcd {
     /// Starts three members with empty directories below `directory`, and builds the client.
     pub(super) fn start(directory: &Path, tools: &Path) -> anyhow::Result<Self> {
         let built = Programs::build_package("bench-etcd", true)?;
+        let mut started =
+            Self::start_behind(directory, tools, None, |_, peer| Ok(peer.to_owned()))?;
+        started.load = Some(built.path("bench-etcd"));
+        Ok(started)
+    }
+
+    /// `advertise` gets the index and the peer address of each member, and returns the address that the
+    /// others use. `timing` has the heartbeat and the election timeout.
+    pub(super) fn start_behind(
+        directory: &Path,
+        tools: &Path,
+        timing: Option<[&str; 2]>,
+        mut advertise: impl FnMut(usize, &str) -> anyhow::Result<String>,
+    ) -> anyhow::Result<Self> {
         let program = program(tools)?;
         let mut urls = Vec::new();
         for n in 1..=3 {
-            urls.push((
-                n,
-                format!("127.0.0.1:{}", free_port()?),
-                format!("http://127.0.0.1:{}", free_port()?),
-            ));
+            let client = format!("127.0.0.1:{}", free_port()?);
+            let peer = format!("127.0.0.1:{}", free_port()?);
+            let advertised = format!("http://{}", advertise(n - 1, &peer)?);
+            urls.push((n, client, format!("http://{peer}"), advertised));
         }
         let cluster = urls
             .iter()
-            .map(|(n, _, peer)| format!("m{n}={peer}"))
+            .map(|(n, .., advertised)| format!("m{n}={advertised}"))
             .collect::<Vec<_>>()
             .join(",");
         let mut started = Self {
             members: Vec::new(),
-            load: built.path("bench-etcd"),
+            load: None,
             directory: directory.to_owned(),
         };
-        for (n, client, peer) in urls {
+        for (n, client, peer, advertised) in urls {
             fs::create_dir_all(directory)?;
             let log = File::create(directory.join(format!("m{n}.log")))?;
             let client_url = format!("http://{client}");
@@ -114,8 +129,12 @@ impl Etcd {
                 "--listen-peer-urls",
                 &peer,
                 "--initial-advertise-peer-urls",
-                &peer,
+                &advertised,
             ]);
+            if let Some([heartbeat, election]) = timing {
+                command.args(["--heartbeat-interval", heartbeat]);
+                command.args(["--election-timeout", election]);
+            }
             // Its quota would end a long run; the others of its settings are its own.
             command
                 .args(["--quota-backend-bytes", "8589934592"])
@@ -158,6 +177,22 @@ impl Etcd {
         }
     }
 
+    /// Makes the first member the leader, and returns its client address.
+    pub(super) async fn lead_from_first(&self) -> anyhow::Result<&str> {
+        let first = self.members[0].0.as_str();
+        let leader = self.leader().await?;
+        let post = async |member: &str, action: &str, body: Value| {
+            let url = format!("http://{member}/v3/maintenance/{action}");
+            let response = reqwest::Client::new().post(url).json(&body).send().await?;
+            response.error_for_status()?.json::<Value>().await
+        };
+        let status = post(first, "status", json!({})).await?;
+        let target = json!({"targetID": status["header"]["member_id"]});
+        post(leader, "transfer-leadership", target).await?;
+        ensure!(self.leader().await? == first, "etcd keeps its leader");
+        Ok(first)
+    }
+
     /// Runs one round of `bench-etcd`.
     pub(super) async fn round(
         &self,
@@ -167,7 +202,7 @@ impl Etcd {
     ) -> anyhow::Result<Round> {
         let callers = callers.to_string();
         let time = show(time);
-        let mut command = Command::new(&self.load);
+        let mut command = Command::new(self.load.as_ref().context("bench-etcd is not built")?);
         command.args([
             "--endpoint",
             self.leader().await?,

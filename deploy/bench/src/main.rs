@@ -11,6 +11,7 @@ mod colleague;
 mod compare;
 mod crowd;
 mod dashboard;
+mod distances;
 mod drive;
 mod edge;
 mod etcd;
@@ -130,6 +131,9 @@ struct BenchArgs {
     /// Also measure other systems, in alternation: etcd for the inventory, the others for the edge
     #[arg(long, value_enum, value_delimiter = ',')]
     against: Vec<Peer>,
+    /// In `inventory`: put a node on each of three continents, and time one caller on each
+    #[arg(long)]
+    wan: bool,
     /// Also measure the programs of this commit, in turn, and print the ratios
     #[arg(long, value_name = "COMMIT", conflicts_with = "against")]
     compare: Option<String>,
@@ -330,9 +334,12 @@ async fn inventory_nodes(programs: &Programs, bench: &mut Bench<'_>) -> anyhow::
     let directory = target_directory()
         .join("deploy")
         .join(format!("bench-nodes-{}", std::process::id()));
-    let nodes = Nodes::start(programs, &directory).await?;
     let tools = target_directory().join("deploy").join("tools");
     let wanted = bench.args.against.contains(&Peer::Etcd);
+    if bench.args.wan {
+        return distances::run(programs, &directory, wanted.then_some(&tools), bench).await;
+    }
+    let nodes = Nodes::start(programs, &directory).await?;
     let etcd = wanted
         .then(|| Etcd::start(&directory.join("etcd"), &tools))
         .transpose()?;

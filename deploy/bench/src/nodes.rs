@@ -20,8 +20,7 @@ const START_LIMIT: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 pub(super) struct Node {
     pub(super) client: String,
-    raft: String,
-    admin: String,
+    addresses: Addresses,
     pub(super) data: PathBuf,
     pub(super) child: Child,
 }
@@ -32,10 +31,32 @@ pub(super) struct Nodes {
     pub(super) nodes: Vec<Node>,
     directory: PathBuf,
     program: PathBuf,
+    peers: String,
 }
 
-fn address() -> anyhow::Result<String> {
-    Ok(format!("127.0.0.1:{}", free_port()?))
+/// Where a node listens, and how it reaches the others.
+#[derive(Clone, Debug)]
+pub(super) struct Addresses {
+    pub(super) client: String,
+    /// The client address that the membership has.
+    pub(super) advertised: String,
+    pub(super) raft: String,
+    admin: String,
+    pub(super) arguments: Vec<String>,
+}
+
+impl Addresses {
+    pub(super) fn free() -> anyhow::Result<Self> {
+        let address = || anyhow::Ok(format!("127.0.0.1:{}", free_port()?));
+        let client = address()?;
+        Ok(Self {
+            advertised: client.clone(),
+            client,
+            raft: address()?,
+            admin: address()?,
+            arguments: Vec::new(),
+        })
+    }
 }
 
 pub(super) const MIB: f64 = 1_048_576.0;
@@ -62,31 +83,30 @@ pub(super) fn memory(pid: u32, kind: &str) -> anyhow::Result<u64> {
 impl Nodes {
     /// Starts three nodes with empty directories below `directory`, and waits for a leader.
     pub(super) async fn start(programs: &Programs, directory: &Path) -> anyhow::Result<Self> {
-        let mut places = Vec::new();
-        for id in 1..=3 {
-            places.push((
-                address()?,
-                address()?,
-                address()?,
-                directory.join(format!("node-{id}")),
-            ));
-        }
+        let places = vec![Addresses::free()?, Addresses::free()?, Addresses::free()?];
+        Self::start_at(programs, directory, places).await
+    }
+
+    pub(super) async fn start_at(
+        programs: &Programs,
+        directory: &Path,
+        places: Vec<Addresses>,
+    ) -> anyhow::Result<Self> {
+        let peer =
+            |(id, at): (usize, &Addresses)| format!("{id}=r{id}@{}@{}", at.advertised, at.raft);
         let mut started = Self {
             nodes: Vec::new(),
             directory: directory.to_owned(),
             program: programs.path("inventory-raft"),
+            peers: Vec::from_iter((1..).zip(&places).map(peer)).join(","),
         };
-        let peers: Vec<String> = (1..)
-            .zip(&places)
-            .map(|(id, (client, raft, ..))| format!("{id}=r{id}@{client}@{raft}"))
-            .collect();
-        for (id, (client, raft, admin, data)) in (1..).zip(places.clone()) {
+        for (id, addresses) in (1..).zip(places) {
+            let data = directory.join(format!("node-{id}"));
             fs::create_dir_all(&data)?;
-            let child = started.spawn(id, &client, &raft, &admin, &data, &peers.join(","))?;
+            let child = started.spawn(id, &addresses, &data)?;
             started.nodes.push(Node {
-                client,
-                raft,
-                admin,
+                client: addresses.advertised.clone(),
+                addresses,
                 data,
                 child,
             });
@@ -105,15 +125,7 @@ impl Nodes {
         Ok(started)
     }
 
-    fn spawn(
-        &self,
-        id: usize,
-        client: &str,
-        raft: &str,
-        admin: &str,
-        data: &Path,
-        peers: &str,
-    ) -> anyhow::Result<Child> {
+    fn spawn(&self, id: usize, at: &Addresses, data: &Path) -> anyhow::Result<Child> {
         let log = File::options()
             .create(true)
             .append(true)
@@ -130,16 +142,17 @@ impl Nodes {
         ]);
         command.args([
             "--listen",
-            client,
+            &at.client,
             "--raft-listen",
-            raft,
+            &at.raft,
             "--admin",
-            admin,
+            &at.admin,
             "--peers",
-            peers,
+            &self.peers,
             "--plaintext",
         ]);
         command
+            .args(&at.arguments)
             .arg("--data-dir")
             .arg(data)
             .stdout(log)
@@ -150,10 +163,6 @@ impl Nodes {
     /// Stops a node with SIGTERM or SIGKILL, and starts it again with its data. Returns the time
     /// until it was ready.
     pub(super) async fn restart(&mut self, at: usize, cleanly: bool) -> anyhow::Result<Duration> {
-        let peers: Vec<String> = (1..)
-            .zip(&self.nodes)
-            .map(|(id, node)| format!("{id}=r{id}@{}@{}", node.client, node.raft))
-            .collect();
         let node = &mut self.nodes[at];
         if cleanly {
             let pid = rustix::process::Pid::from_child(&node.child);
@@ -163,12 +172,8 @@ impl Nodes {
         }
         node.child.wait()?;
         let began = Instant::now();
-        let client = node.client.clone();
-        let raft = node.raft.clone();
-        let admin = node.admin.clone();
-        let data = node.data.clone();
-        self.nodes[at].child =
-            self.spawn(at + 1, &client, &raft, &admin, &data, &peers.join(","))?;
+        let node = &self.nodes[at];
+        self.nodes[at].child = self.spawn(at + 1, &node.addresses, &node.data)?;
         self.ready(at).await?;
         Ok(began.elapsed())
     }
@@ -176,7 +181,7 @@ impl Nodes {
     async fn ready(&self, at: usize) -> anyhow::Result<()> {
         let http = reqwest::Client::new();
         let began = Instant::now();
-        let url = format!("http://{}/readyz", self.nodes[at].admin);
+        let url = format!("http://{}/readyz", self.nodes[at].addresses.admin);
         while !http
             .get(&url)
             .send()

@@ -1,12 +1,12 @@
 //! `regions`: each click of a checkout at the edge of each continent, with WAN latency.
 //!
-//! The floor is the round trip to the inventory's leader plus that to its nearest majority. The payment
-//! provider has no distance.
+//! The payment provider has no distance.
 
 use std::{path::Path, time::Duration};
 
 use deploy::{Programs, Spec};
 use deploy_api::Topology;
+use inventory_api::{Accepted, PlacementChange, paths::admin};
 
 use super::{
     Bench,
@@ -17,39 +17,90 @@ use super::{
     table::median,
 };
 
-/// The benchmark's name, the topology, the leader's region, and that of the voter that completes a
-/// majority.
-const PLACEMENTS: [(&str, &str, &str, &str); 2] = [
-    ("regions/wan", "three-regions", "eu", "us"),
-    ("regions/global", "global", "us", "us-c"),
+struct Placement {
+    name: &'static str,
+    topology: &'static str,
+    primary: &'static str,
+    leader: &'static str,
+    /// The voter that completes the leader's majority.
+    voter: &'static str,
+    /// With three voters, each region's own node commits early.
+    commits_early: bool,
+}
+
+const CENTRAL: Placement = Placement {
+    name: "regions/central",
+    topology: "central",
+    primary: "us",
+    leader: "us",
+    voter: "eu",
+    commits_early: true,
+};
+
+const PLACEMENTS: [Placement; 3] = [
+    CENTRAL,
+    Placement {
+        name: "regions/central-led-from-eu",
+        leader: "eu",
+        voter: "us",
+        ..CENTRAL
+    },
+    Placement {
+        name: "regions/global",
+        topology: "global",
+        voter: "us-c",
+        commits_early: false,
+        ..CENTRAL
+    },
 ];
 
 /// The leader moves to its region after ten seconds, and `orders` trusts it four seconds later.
 const SETTLING_TIME: Duration = Duration::from_secs(14);
+
+impl Placement {
+    fn floor_ms(&self, spec: &Spec, region: &str, floor: Floor) -> u64 {
+        let to_leader = spec.round_trip_ms(region, self.leader);
+        let to_majority = spec.round_trip_ms(self.leader, self.voter);
+        match floor {
+            Floor::Local => 0,
+            Floor::Crossing => spec.round_trip_ms(region, self.primary),
+            Floor::Commit if self.commits_early => to_leader.max(to_majority),
+            Floor::Commit => to_leader + to_majority,
+        }
+    }
+
+    async fn move_leader(&self, topology: &Topology) -> anyhow::Result<()> {
+        if self.leader != self.primary {
+            let pin = PlacementChange::PinLeader(Some(self.leader.parse()?));
+            let inventory = topology.inventory_admin()?;
+            let _: Accepted = inventory.post_to_leader(admin::PLACEMENT, &pin).await?;
+        }
+        tokio::time::sleep(SETTLING_TIME).await;
+        Ok(())
+    }
+}
 
 pub(super) fn run(
     programs: &Programs,
     runtime: &tokio::runtime::Runtime,
     bench: &mut Bench<'_>,
 ) -> anyhow::Result<()> {
-    for (name, topology, leader, voter) in PLACEMENTS {
-        let spec = Spec::read(Some(Path::new(topology)))?.with_wan();
+    for placements in PLACEMENTS.chunk_by(|one, next| one.topology == next.topology) {
+        let spec = Spec::read(Some(Path::new(placements[0].topology)))?.with_wan();
         let shop = lamp_shop::start(spec.clone(), programs, runtime)?;
         let topology = shop.supervisor.topology();
-        std::thread::sleep(SETTLING_TIME);
-        for region in ["eu", "us", "ap"] {
-            bench.progress.set_message(format!("{name}: {region}"));
-            let floor_ms = spec.round_trip_ms(region, leader) + spec.round_trip_ms(leader, voter);
-            for click in runtime.block_on(measure(&topology, region, bench.rounds))? {
-                let floor_ms = match click.floor {
-                    Floor::Local => 0,
-                    Floor::Crossing => spec.round_trip_ms(region, leader),
-                    Floor::Commit => floor_ms,
-                };
-                let figure = format!("{region}: {} (floor {floor_ms})", click.name);
-                bench
-                    .figures
-                    .push(Figure::new(name, figure, click.ms, "ms"));
+        for placement in placements {
+            let name = placement.name;
+            runtime.block_on(placement.move_leader(&topology))?;
+            for region in ["eu", "us", "ap"] {
+                bench.progress.set_message(format!("{name}: {region}"));
+                for click in runtime.block_on(measure(&topology, region, bench.rounds))? {
+                    let floor_ms = placement.floor_ms(&spec, region, click.floor);
+                    let figure = format!("{region}: {} (floor {floor_ms})", click.name);
+                    bench
+                        .figures
+                        .push(Figure::new(name, figure, click.ms, "ms"));
+                }
             }
         }
     }

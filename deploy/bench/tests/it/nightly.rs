@@ -40,6 +40,19 @@ fn ten_thousand_requests_for_one_cold_key_reach_the_origin_once() {
 }
 
 #[test]
+fn callers_on_three_continents_buy_without_an_error() {
+    let arguments = "inventory --wan --rounds 1 --for 1s --output json";
+    let output = super::bench(&Vec::from_iter(arguments.split(' ')));
+    let said: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let measured = said["measured"].as_array().unwrap();
+    assert_eq!(measured.len(), 3);
+    for region in measured {
+        assert_eq!(region["errors"], 0, "{region}");
+        assert!(region["ops_per_s"].as_f64().unwrap() > 0.0, "{region}");
+    }
+}
+
+#[test]
 fn an_audit_of_equal_stores_finds_no_difference() {
     let figures = figures(&["audit", "--orders", "5000"]);
     assert!(

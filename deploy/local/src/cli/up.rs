@@ -57,9 +57,8 @@ pub(crate) struct Up {
     /// Settings file of your own shop; default: that of the last start, or the one that `init` writes
     #[arg(long, env = "STOREFRONT_SETTINGS", value_name = "FILE")]
     settings: Option<PathBuf>,
-    /// three-regions, one-region, ha (PostgreSQL survives the loss of a region), global (the leader is in the
-    /// middle of the world), or the path of a
-    /// topology file; default: three-regions
+    /// three-regions, one-region, ha (PostgreSQL survives the loss of a region), central (the same on three
+    /// continents), global (with five voters), or the path of a topology file; default: three-regions
     #[arg(long)]
     topology: Option<PathBuf>,
     /// Run in the background, and return when everything is ready. The command `down` stops it

@@ -15,14 +15,16 @@ use crate::config::settings::Settings;
 const THREE_REGIONS: &str = include_str!("../../topologies/three-regions.toml");
 const ONE_REGION: &str = include_str!("../../topologies/one-region.toml");
 const ONE_STORE: &str = include_str!("../../topologies/one-store.toml");
+const CENTRAL: &str = include_str!("../../topologies/central.toml");
 const GLOBAL: &str = include_str!("../../topologies/global.toml");
 const HA: &str = include_str!("../../topologies/ha.toml");
 
 /// Topologies that users select by name.
-const BUILT_IN: [(&str, &str); 4] = [
+const BUILT_IN: [(&str, &str); 5] = [
     ("three-regions", THREE_REGIONS),
     ("one-region", ONE_REGION),
     ("ha", HA),
+    ("central", CENTRAL),
     ("global", GLOBAL),
 ];
 
@@ -165,7 +167,7 @@ fn yes() -> bool {
 #[derive(Debug, thiserror::Error)]
 pub enum SpecError {
     #[error(
-        "cannot read {path}: {source}; the built-in topologies are three-regions, one-region, ha and global"
+        "cannot read {path}: {source}; the built-in topologies are three-regions, one-region, ha, central and global"
     )]
     Unreadable {
         path: PathBuf,
@@ -498,7 +500,7 @@ mod tests {
             Spec::read(Some(Path::new("hA")))
                 .unwrap_err()
                 .to_string()
-                .contains("one-region, ha and global")
+                .contains("one-region, ha, central and global")
         );
         let refused = |text: &str| {
             Spec::parse(text, Path::new("x.toml"))
