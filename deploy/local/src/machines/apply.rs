@@ -44,6 +44,9 @@ use crate::{
 /// Between Europe and Asia. The first machine cannot measure the distance between the other two.
 const USUAL_LONGEST_ROUND_TRIP_MS: u64 = 220;
 
+/// From a region that is farther from the first one, a checkout takes more than 200 ms.
+const CENTRAL_ROUND_TRIP_MS: u64 = 180;
+
 /// A move or a restore needs room for a backup, the restored databases, and their log.
 const COPIES_OF_THE_DATA: u64 = 3;
 
@@ -510,7 +513,16 @@ fn founding(
             health::join_command(region)
         );
     }
-    let longest = probes.round_trips_ms.values().copied().max();
+    let farthest = probes.round_trips_ms.iter().max_by_key(|(_, ms)| **ms);
+    if let Some((peer, ms)) = farthest.filter(|(_, ms)| **ms > CENTRAL_ROUND_TRIP_MS) {
+        step(
+            "Warning",
+            format_args!(
+                "the round trip to {peer} takes {ms} ms, and so will each checkout there. If another region is more central, put it first or second in MACHINES"
+            ),
+        );
+    }
+    let longest = farthest.map(|(_, ms)| *ms);
     let mut shared = Shared {
         format: FORMAT,
         cluster: format!("shop-{}", shared::short_id()?),

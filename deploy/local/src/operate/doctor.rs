@@ -72,13 +72,24 @@ impl Report {
     pub(crate) fn problems(&mut self, topology: &Topology) {
         let read = || {
             let shop = Shop::of(topology.clone())?;
-            anyhow::Ok(shop.problems(&shop.state_with_failover()?))
+            let state = shop.state_with_failover()?;
+            anyhow::Ok((shop.problems(&state), state))
         };
-        let mut problems = read();
-        if !problems.as_ref().is_ok_and(Vec::is_empty) {
+        let mut found = read();
+        if !found
+            .as_ref()
+            .is_ok_and(|(problems, _)| problems.is_empty())
+        {
             thread::sleep(REPORTS_ARRIVE);
-            problems = read();
+            found = read();
         }
+        if let Ok((_, state)) = &found
+            && let Some(advice) = state.quicker_region()
+            && !self.is_quiet
+        {
+            say(format_args!("note    latency: {advice}"));
+        }
+        let problems = found.map(|(problems, _)| problems);
         let no_leader = |error| vec![ShopProblem::no_leader(format!("{error:#}"))];
         let problems = problems.unwrap_or_else(no_leader);
         if problems.is_empty() {

@@ -5,6 +5,7 @@
 mod add;
 mod failover;
 mod moves;
+mod placement;
 mod shop;
 mod state;
 mod status;

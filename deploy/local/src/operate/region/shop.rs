@@ -5,7 +5,7 @@ use std::{env, process::Command, time::UNIX_EPOCH};
 use anyhow::Context;
 use deploy_api::{ProcessKind, Topology, installation::installed};
 use inventory_api::{
-    Accepted, AdminClient, AdminError, AlarmKind, Alarms, Placement, paths::admin,
+    Accepted, AdminClient, AdminError, AlarmKind, Alarms, NodeStatus, Placement, paths::admin,
 };
 use local_servers::readiness;
 use serde::Serialize;
@@ -122,7 +122,12 @@ impl Shop {
             });
             let mut alarms = alarms.iter().flat_map(|all| &all.items);
             let alarm = alarms.find(|of| of.alarm.is_about_voter() && of.node_id == member.id);
+            let status = self
+                .inventory
+                .get::<NodeStatus>(&member.address, admin::STATUS);
+            let status = if responds { status.await.ok() } else { None };
             nodes.push(Node {
+                round_trips_ms: status.map(|own| own.round_trips_ms).unwrap_or_default(),
                 member: member.clone(),
                 responds,
                 is_healthy: follows && alarm.is_none_or(|of| of.alarm != AlarmKind::Unhealthy),

@@ -1,6 +1,6 @@
 //! The regions of a shop at one time, and which moves are safe. Pure.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context, bail, ensure};
 use inventory_api::{Member, MemberRole, Placement, node_problem};
@@ -19,6 +19,8 @@ pub(crate) struct Node {
     pub(crate) is_healthy: bool,
     /// What the leader finds wrong with it. A healthy node may still be unfit to lead.
     pub(crate) alarm: Option<String>,
+    /// To the other members, by id.
+    pub(crate) round_trips_ms: BTreeMap<u64, u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -305,13 +307,13 @@ impl State {
 }
 
 #[cfg(test)]
-mod tests {
+pub(super) mod tests {
     use storefront_failover::Report;
 
     use super::*;
 
     /// The leader and the primary are in `eu`, and the standby in `us`.
-    fn state() -> State {
+    pub(crate) fn state() -> State {
         let node = |(id, region): (u64, &str)| Node {
             member: Member {
                 id,
@@ -322,6 +324,7 @@ mod tests {
             responds: true,
             is_healthy: true,
             alarm: None,
+            round_trips_ms: BTreeMap::new(),
         };
         State {
             nodes: [(1, "eu"), (2, "us"), (3, "ap")].map(node).into(),

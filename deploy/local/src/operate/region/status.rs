@@ -106,6 +106,7 @@ pub(super) fn print(state: &State, problems: &[ShopProblem], output: Output) -> 
         let all = json!({
             "regions": rows, "leader": state.leader, "pinned_leader": state.placement.pinned_leader,
             "primary": primary, "standbys": standbys, "certificate": certificate, "ca": ca, "problems": problems,
+            "quicker_region": state.quicker_region(),
         });
         say(serde_json::to_string_pretty(&all)?);
         return Ok(code);
@@ -125,6 +126,9 @@ pub(super) fn print(state: &State, problems: &[ShopProblem], output: Output) -> 
     say("");
     for problem in problems {
         say(format_args!("Problem: {problem}"));
+    }
+    if let Some(advice) = state.quicker_region() {
+        say(format_args!("Latency: {advice}"));
     }
     if let Some(region) = &state.placement.pinned_leader {
         say(format_args!("The leader is pinned to {region}"));
