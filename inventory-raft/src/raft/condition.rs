@@ -87,6 +87,13 @@ impl OwnCondition {
         known.round_trips.retain(|id, _| is_member(*id));
     }
 
+    /// Returns true if one of the last pings of the member took less than `limit`.
+    pub(super) fn is_within(&self, member: u64, limit: Duration) -> bool {
+        let known = self.known();
+        let mut last = known.round_trips.get(&member).into_iter().flatten();
+        last.any(|round_trip| *round_trip < limit)
+    }
+
     /// To each member that responds, once there are enough samples.
     pub(crate) fn round_trips(&self) -> BTreeMap<u64, Duration> {
         let unreachable = self.now().unreachable;

@@ -52,6 +52,7 @@ impl Contacts {
 
     /// For a new append stream.
     pub(crate) fn offers_to(&self, peer: u64) -> Offers {
-        Offers::new(peer, self.quorum.metrics(), self.offered.clone())
+        let own = self.reports.own.clone();
+        Offers::new(peer, self.quorum.metrics(), self.offered.clone(), own)
     }
 }

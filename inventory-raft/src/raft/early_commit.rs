@@ -14,17 +14,22 @@ use std::{
     collections::BTreeSet,
     future::pending,
     sync::{Arc, Mutex, MutexGuard, PoisonError},
+    time::Duration,
 };
 
 use openraft::async_runtime::WatchReceiver;
 use tokio::time::Instant;
 
 use super::{
+    condition::OwnCondition,
     quorum_contact::Metrics,
     state_machine::Raft,
     wire::{Request, TimedRequest},
 };
 use crate::storage::{LogId, Vote};
+
+/// A nearer follower gets no offers. They would cost both nodes more work than they save its clients.
+const MIN_ROUND_TRIP: Duration = Duration::from_millis(10);
 
 /// What a leader knows at one moment.
 #[derive(Clone, Copy)]
@@ -76,6 +81,7 @@ pub(crate) struct Offers {
     peer: u64,
     metrics: Option<Metrics>,
     offered: Offered,
+    own: OwnCondition,
     /// A request without entries that continues the stream. `None` before the first entry, so heartbeats
     /// offer nothing.
     note: Option<TimedRequest>,
@@ -84,11 +90,17 @@ pub(crate) struct Offers {
 }
 
 impl Offers {
-    pub(super) fn new(peer: u64, metrics: Option<Metrics>, offered: Offered) -> Self {
+    pub(super) fn new(
+        peer: u64,
+        metrics: Option<Metrics>,
+        offered: Offered,
+        own: OwnCondition,
+    ) -> Self {
         Self {
             peer,
             metrics,
             offered,
+            own,
             ..Self::default()
         }
     }
@@ -120,8 +132,9 @@ impl Offers {
     pub(super) fn attach(&mut self, request: &mut Request, made: Instant) -> Option<LogId> {
         self.note.take_if(|(note, _)| note.vote != request.vote);
         if let Some(last) = request.entries.last() {
+            let is_distant = !self.own.is_within(self.peer, MIN_ROUND_TRIP);
             let note = empty(request.vote, last.log_id, request.leader_commit);
-            self.note = Some((note, made));
+            self.note = is_distant.then_some((note, made));
         }
         self.told = self.told.max(request.leader_commit);
         self.told = Some(self.available()?);

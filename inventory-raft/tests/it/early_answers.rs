@@ -15,7 +15,7 @@ use uuid::Uuid;
 
 use crate::{
     cluster::{Cluster, assert_sells_in_batch, context, receive, sku},
-    links::{FAULT, delay, impair, linked},
+    links::{FAULT, distant, impair},
 };
 
 /// The request to a follower arrives long before the entry.
@@ -52,7 +52,7 @@ fn buy(cart: Uuid, name: &str, quantity: u32, allowances: &Value) -> Value {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_sale_that_only_a_follower_has_answered_survives_the_leader() {
-    let (mut cluster, links) = linked(&PATIENT).await;
+    let (mut cluster, links) = distant(ONE_WAY, &PATIENT).await;
     let client = cluster.client_near(1);
     receive(&client, "cup", 5).await;
     cluster.level().await;
@@ -61,7 +61,7 @@ async fn a_sale_that_only_a_follower_has_answered_survives_the_leader() {
             black_hole: true,
             ..Impairment::default()
         },
-        ..delay(ONE_WAY)
+        ..Condition::default()
     };
     impair(&links, no_results, |link| link.from == 0);
     assert_sells_in_batch(&client, "cup").await;
@@ -81,11 +81,10 @@ async fn a_sale_that_only_a_follower_has_answered_survives_the_leader() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_follower_responds_as_the_leader_does_and_a_frozen_one_stops_no_sale() {
-    let (cluster, links) = linked(&PATIENT).await;
+    let (cluster, _links) = distant(ONE_WAY, &PATIENT).await;
     let client = cluster.client_near(2).with_witness();
     client.start_selling();
     receive(&client, "cup", 5).await;
-    impair(&links, delay(ONE_WAY), |link| link.from == 0);
 
     let [sold, too_many, in_advance, closed] = [(); 4].map(|()| Uuid::now_v7());
     let none = json!([]);
@@ -137,13 +136,12 @@ mod nightly {
     /// Only the leader knows that it has turned the purchase away.
     #[tokio::test(flavor = "multi_thread")]
     async fn no_follower_answers_for_a_full_leader() {
-        let (cluster, links) =
-            linked(&[&PATIENT[..], &["--max-data-bytes", "30000000"]].concat()).await;
+        let arguments = [PATIENT, ["--max-data-bytes", "30000000"]].concat();
+        let (cluster, _links) = distant(ONE_WAY, &arguments).await;
         receive(&cluster.client(), "cup", 1_000).await;
         for at in 0..3 {
             fs::write(cluster.data_of(at).join("filler"), vec![1; 30_000_000]).unwrap();
         }
-        impair(&links, delay(ONE_WAY), |_| true);
         let early = eventually("the leader to be full", async || {
             let checkouts = json!({"checkouts": [buy(Uuid::now_v7(), "cup", 1, &json!([]))]});
             let (by_leader, early) = both_bodies(&cluster, paths::CHECKOUTS, checkouts).await;

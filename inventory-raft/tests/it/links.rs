@@ -32,6 +32,11 @@ impl Link {
 
 /// The first node is the preferred leader, and leads.
 pub(crate) async fn linked(arguments: &[&str]) -> (Cluster, Arc<Links>) {
+    distant(Duration::ZERO, arguments).await
+}
+
+/// Like [`linked`], with a delay on all links from the start.
+pub(crate) async fn distant(one_way: Duration, arguments: &[&str]) -> (Cluster, Arc<Links>) {
     let mut cluster = Cluster::with(&[&["--leader-region", "r1"], arguments].concat(), true).await;
     let spec = |link: Link| {
         let to = &cluster.nodes[link.to];
@@ -46,7 +51,7 @@ pub(crate) async fn linked(arguments: &[&str]) -> (Cluster, Arc<Links>) {
             to: link.to.to_string(),
             listen: "127.0.0.1:0".parse().unwrap(),
             target: target.parse().unwrap(),
-            base: Condition::default(),
+            base: delay(one_way),
         }
     };
     let links = Links::open(Link::all().map(spec).collect()).unwrap();

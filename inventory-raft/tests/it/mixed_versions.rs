@@ -94,7 +94,7 @@ mod nightly {
         }
 
         async fn write(&mut self) {
-            // Entries with attempts, and the offers of early commits, reach both releases.
+            // Entries with attempts reach both releases.
             let client = self.cluster.client_near((self.received % 3) as usize);
             receive(&client, "cup", 2).await;
             assert_sells_in_batch(&client, "cup").await;
