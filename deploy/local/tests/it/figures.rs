@@ -11,7 +11,7 @@ fn numbers(text: &str) -> impl Iterator<Item = &str> {
 }
 
 #[test]
-fn the_readme_has_three_figures_of_the_benchmarks() {
+fn the_readme_has_a_few_figures_of_the_benchmarks() {
     let readme = read("README.md");
     let benchmarks = read("docs/operate/capacity.md");
     let section = readme
@@ -22,7 +22,8 @@ fn the_readme_has_three_figures_of_the_benchmarks() {
         .lines()
         .filter_map(|row| row.split('|').nth(2));
     let figures = Vec::from_iter(results.flat_map(numbers));
-    assert_eq!(figures.len(), 3, "{figures:?}");
+    // Three rates and times, and the latency from three continents with its floor.
+    assert_eq!(figures.len(), 9, "{figures:?}");
     for figure in figures {
         assert!(
             numbers(&benchmarks).any(|known| known == figure),
