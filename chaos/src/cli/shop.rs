@@ -248,7 +248,7 @@ fn for_debug_build(experiment: Experiment) -> Result<Experiment, ExperimentError
         "The shop is a debug build, so this run has {rate} shoppers a second instead of {}. `--rate` sets another load.",
         experiment.load.rate
     );
-    experiment.at_rate(rate)
+    experiment.scaled_to(rate)
 }
 
 #[cfg(test)]

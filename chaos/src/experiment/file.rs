@@ -242,6 +242,13 @@ impl Experiment {
         )
     }
 
+    /// Like [`Self::at_rate`], and the direct clients of the inventory change by the same factor.
+    pub(crate) fn scaled_to(&self, rate: f64) -> Result<Self, ExperimentError> {
+        let direct = (self.load.inventory_rate * rate / self.load.rate).ceil();
+        let text = with_value(&self.text, "load", "inventory_rate", direct);
+        parse(&self.name, &text, &BTreeMap::new())?.at_rate(rate)
+    }
+
     /// The same experiment with its limits for distant regions.
     pub(crate) fn over_wan(&self) -> Result<Self, ExperimentError> {
         parse(&self.name, &with_wan_limits(&self.text), &BTreeMap::new())
