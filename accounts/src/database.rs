@@ -22,12 +22,8 @@ const SWEEP_INTERVAL: Duration = Duration::from_secs(300);
 
 /// An SQL condition that is always true, and lets its transaction commit without waiting for a standby, which
 /// may be on another continent. Use it for a write that a failover may lose, or that a later commit covers.
-macro_rules! local_commit {
-    () => {
-        "(select set_config('synchronous_commit', 'local', true)) is not null"
-    };
-}
-pub(crate) use local_commit;
+pub(crate) const LOCAL_COMMIT: &str =
+    "(select set_config('synchronous_commit', 'local', true)) is not null";
 
 /// Creates a pool that connects at its first use.
 pub(crate) fn pool(url: &str) -> Result<Pool, sqlx::Error> {

@@ -26,7 +26,7 @@ use webauthn_rs::{
 };
 
 use crate::{
-    database::local_commit,
+    database::LOCAL_COMMIT,
     profile,
     session::device,
     state::{Accounts, Answer, database_error},
@@ -80,10 +80,9 @@ impl Accounts {
         state: &impl Serialize,
     ) -> Answer {
         let id = Uuid::new_v4();
-        let save = sqlx::query(concat!(
-            "insert into passkey_challenge (id, owner_id, state) select $1, $2, $3 where ",
-            local_commit!()
-        ));
+        let save = sqlx::query(sqlx::AssertSqlSafe(format!(
+            "insert into passkey_challenge (id, owner_id, state) select $1, $2, $3 where {LOCAL_COMMIT}"
+        )));
         let save = save.bind(id).bind(owner).bind(Json(state));
         save.execute(&self.sql)
             .await
@@ -99,11 +98,9 @@ impl Accounts {
         owner: Option<Uuid>,
     ) -> Result<T, ProblemResponse> {
         // The commit of the new session or passkey covers this one.
-        let take = sqlx::query_scalar::<_, serde_json::Value>(concat!(
-            "delete from passkey_challenge where id = $1 and owner_id is not distinct from $2 and expires_at > now() and ",
-            local_commit!(),
-            " returning state",
-        ));
+        let take = sqlx::query_scalar::<_, serde_json::Value>(sqlx::AssertSqlSafe(format!(
+            "delete from passkey_challenge where id = $1 and owner_id is not distinct from $2 and expires_at > now() and {LOCAL_COMMIT} returning state"
+        )));
         let state = take.bind(id).bind(owner).fetch_optional(&self.sql).await;
         let state = state
             .map_err(|error| database_error(&error))?
@@ -168,10 +165,9 @@ pub(crate) async fn finish_sign_in(
         })?;
     // The counter reveals a copied key.
     if key.update_credential(&result) == Some(true) {
-        let update = sqlx::query(concat!(
-            "update passkey set key = $2 where credential_id = $1 and ",
-            local_commit!()
-        ))
+        let update = sqlx::query(sqlx::AssertSqlSafe(format!(
+            "update passkey set key = $2 where credential_id = $1 and {LOCAL_COMMIT}"
+        )))
         .bind(credential_id)
         .bind(Json(&key));
         update

@@ -7,7 +7,7 @@ use storefront_service::database::Pool;
 use storefront_types::{Problem, ProblemType};
 use time::OffsetDateTime;
 
-use crate::{database::local_commit, state::database_error};
+use crate::{database::LOCAL_COMMIT, state::database_error};
 
 /// Messages with a code to one address. The last one of an hour has a long code that works in every
 /// browser, so strangers can neither flood a mailbox nor lock its owner out.
@@ -68,11 +68,9 @@ impl Limit {
 
     /// Counts an event. Returns how many there were in this hour.
     pub(super) async fn count(&self, sql: &Pool) -> Result<i32, ProblemResponse> {
-        let count = sqlx::query_scalar::<_, i32>(concat!(
-            "insert into attempt (subject, hour, count) select $1, date_trunc('hour', now()), 1 where ",
-            local_commit!(),
-            " on conflict (subject, hour) do update set count = attempt.count + 1 returning count",
-        ));
+        let count = sqlx::query_scalar::<_, i32>(sqlx::AssertSqlSafe(format!(
+            "insert into attempt (subject, hour, count) select $1, date_trunc('hour', now()), 1 where {LOCAL_COMMIT} on conflict (subject, hour) do update set count = attempt.count + 1 returning count"
+        )));
         count
             .bind(&self.subject)
             .fetch_one(sql)

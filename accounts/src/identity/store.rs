@@ -12,7 +12,7 @@ use super::{
     contact::Contact,
     request::Asker,
 };
-use crate::{database::local_commit, profile};
+use crate::{database::LOCAL_COMMIT, profile};
 
 /// Wrong attempts until a short code is worthless.
 const ATTEMPTS: i32 = 5;
@@ -60,20 +60,16 @@ pub(super) async fn save_code(
         Length::Long => ATTEMPTS_OF_LONG,
     };
     // A short code never replaces a long one, which somebody may still need.
-    let save = sqlx::query(concat!(
-        "with own as (
+    let save = sqlx::query(sqlx::AssertSqlSafe(format!("with own as (
              insert into browser_code (address, browser, client, hash, attempts_left, expires_at)
              values ($1, $2, $3, $4, $5, now() + make_interval(mins => $6))
              on conflict (address, browser) do update
              set client = excluded.client, hash = excluded.hash, attempts_left = excluded.attempts_left, expires_at = excluded.expires_at
              returning address, hash, attempts_left, expires_at
          )
-         insert into sign_in_code (address, hash, attempts_left, expires_at) select * from own where ",
-        local_commit!(),
-        " on conflict (address) do update
+         insert into sign_in_code (address, hash, attempts_left, expires_at) select * from own where {LOCAL_COMMIT} on conflict (address) do update
          set hash = excluded.hash, attempts_left = excluded.attempts_left, expires_at = excluded.expires_at
-         where excluded.attempts_left > $7 or sign_in_code.attempts_left <= $7 or sign_in_code.expires_at < now()",
-    ));
+         where excluded.attempts_left > $7 or sign_in_code.attempts_left <= $7 or sign_in_code.expires_at < now()")));
     save.bind(address)
         .bind(asker.session.unwrap_or_else(Uuid::new_v4))
         .bind(&asker.client)
@@ -267,11 +263,9 @@ async fn open_in(
         id
     };
     // The commit of the new session covers this one.
-    let proved = sqlx::query(concat!(
-        "insert into contact (address, account_id) select $1, $2 where ",
-        local_commit!(),
-        " on conflict (address) do update set last_used_at = now(), wrong_postcodes = 0",
-    ));
+    let proved = sqlx::query(sqlx::AssertSqlSafe(format!(
+        "insert into contact (address, account_id) select $1, $2 where {LOCAL_COMMIT} on conflict (address) do update set last_used_at = now(), wrong_postcodes = 0"
+    )));
     proved
         .bind(contact.as_str())
         .bind(id)
