@@ -1,8 +1,7 @@
 //! Explores every state of a small Raft, whose leaders make their offers with [`Facts::offer`].
 //!
 //! `answered` is the longest log that any node has applied, so a client may know it. Requests and offers stay
-//! in the network forever: they arrive late, twice, in any order or never. A node may ignore offers, as an
-//! earlier release does.
+//! in the network forever: they arrive late, twice, in any order or never. A node may ignore offers.
 //!
 //! An election is one step, a leader counts its followers in one step, and there are no snapshots. One offer
 //! in a run is enough, because an offer changes no log and no vote.
