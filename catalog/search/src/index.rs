@@ -11,7 +11,7 @@ mod writer;
 use std::{
     collections::HashSet,
     path::PathBuf,
-    sync::{Arc, Mutex, PoisonError, RwLock},
+    sync::{Arc, Mutex, PoisonError, RwLock, Weak},
     time::Duration,
 };
 
@@ -100,6 +100,22 @@ impl CurrentIndex {
     }
 }
 
+fn purge_all(feed: &PurgeFeed) {
+    feed.purge([SHOP, "listing", "product"].map(str::to_owned).to_vec());
+}
+
+/// The loss of the lease can end the writer between a new snapshot and its purges. The next snapshot no
+/// longer differs in these changes, so the edges would keep the old pages.
+struct PurgeAllOnDrop<'a>(Option<&'a PurgeFeed>);
+
+impl Drop for PurgeAllOnDrop<'_> {
+    fn drop(&mut self) {
+        if let Some(feed) = self.0 {
+            purge_all(feed);
+        }
+    }
+}
+
 pub struct Indexer {
     /// Cancelled when the schema is current.
     pub is_migrated: CancellationToken,
@@ -141,11 +157,17 @@ impl Indexer {
                         self.candidate.clone(),
                         lost.clone(),
                     )));
+                    let mut in_use = Weak::new();
                     // A query on a broken connection would never end.
-                    let outcome = lost.run_until_cancelled(self.write(&lost, job)).await;
+                    let writing = self.write(&lost, job, &mut in_use);
+                    let outcome = lost.run_until_cancelled(writing).await;
                     let outcome = outcome.unwrap_or(Ok(()));
                     renewal.abort();
                     self.leadership.set(false);
+                    // A commit goes on in its thread, and would overwrite the copy of the next writer.
+                    while in_use.strong_count() > 0 && !self.stopping.is_cancelled() {
+                        sleep(POLL_INTERVAL).await;
+                    }
                     follower = Follower::new(self.folder.clone());
                     outcome
                 }
@@ -202,6 +224,7 @@ impl Indexer {
         let Some((snapshot, before)) = opened.await? else {
             return Ok(None);
         };
+        let mut unpurged = PurgeAllOnDrop(Some(&self.feed));
         *self
             .current
             .snapshot
@@ -226,8 +249,7 @@ impl Indexer {
                 || before.state.theme != snapshot.state.theme
         }) {
             // The languages, currencies, sellers and reductions of products can change too.
-            self.feed
-                .purge([SHOP, "listing", "product"].map(str::to_owned).to_vec());
+            purge_all(&self.feed);
         }
         if before
             .as_ref()
@@ -238,6 +260,7 @@ impl Indexer {
         let before = before.and_then(|before| before.state.sequence);
         self.purge(before, snapshot.state.sequence.unwrap_or_default())
             .await;
+        unpurged.0 = None;
         self.readiness.set("products", Ok(()));
         Ok(Some(snapshot))
     }
@@ -291,8 +314,13 @@ impl Indexer {
         Ok(())
     }
 
-    /// Writes the index until another catalog has the lease.
-    async fn write(&self, lost: &CancellationToken, job: &Job) -> anyhow::Result<()> {
+    /// Writes the index until another catalog has the lease. `in_use` gets the writer.
+    async fn write(
+        &self,
+        lost: &CancellationToken,
+        job: &Job,
+        in_use: &mut Weak<Mutex<Writer>>,
+    ) -> anyhow::Result<()> {
         let listener = timeout(
             LISTENER_TIMEOUT,
             PgListener::connect_with(self.pool.inner()),
@@ -330,10 +358,12 @@ impl Indexer {
                     log.database,
                     &self.language,
                 )?));
+                *in_use = Arc::downgrade(&writer);
                 self.build(&writer, log.newest, lost).await?;
                 (open, writer, log.newest)
             }
         };
+        *in_use = Arc::downgrade(&writer);
         self.leadership.set(true);
         let mut watch = seller::Watch::default();
         let mut is_shown = false;

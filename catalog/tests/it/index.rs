@@ -3,7 +3,10 @@
 
 use std::sync::Arc;
 
+use catalog_api::{CatalogChange, CatalogClient};
+use futures_util::StreamExt;
 use sqlx::{Connection, PgConnection};
+use storefront_service::background_context;
 use test_support::{eventually, until};
 
 use super::setup::{Database, Server, fixture};
@@ -64,6 +67,32 @@ async fn another_catalog_takes_over_when_the_writer_stops() {
     import(&database, "f,F,F,10");
     until("a product from the new writer", async || {
         total(&third).await == 6
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn a_writer_that_loses_its_lease_before_a_purge_still_publishes_one() {
+    let database = Database::create().await;
+    database.import(fixture(), &[]);
+    let server = Server::start(&database).await;
+    let client = CatalogClient::new(&[server.base.replace("http://", "")]);
+    let mut feed = client.changes(&background_context(), None).await.unwrap();
+    feed.next().await.unwrap().unwrap();
+    // The writer looks up the changed products for longer than it needs to notice the next writer.
+    let slow_lookup = "alter table product_change rename to changed;
+        create view product_change as select * from changed
+            where (select true from pg_sleep(case when current_query() like 'select sequence, product_id%' then 1.9 else 0 end))";
+    let mut sql = PgConnection::connect(&database.url).await.unwrap();
+    sqlx::raw_sql(slow_lookup).execute(&mut sql).await.unwrap();
+    import(&database, "d,D,D,10");
+    until("the new product", async || total(&server).await == 4).await;
+    let next_writer =
+        "update index_writer set address = '127.0.0.1:9', renewed_at = now() + interval '1 hour'";
+    sqlx::raw_sql(next_writer).execute(&mut sql).await.unwrap();
+    until("a purge of the lists", async || {
+        let change = feed.next().await.unwrap().unwrap();
+        matches!(change, CatalogChange::Purge { tags, .. } if tags.contains(&"listing".to_owned()))
     })
     .await;
 }
