@@ -362,6 +362,17 @@ impl Running {
         self.settle_only(&processes).await;
     }
 
+    /// Makes each instance of `orders` read its settings now.
+    pub(crate) async fn reload_settings(&self) {
+        for process in self.topology().processes {
+            if process.kind == ProcessKind::Orders {
+                let jobs = self.admin_port(&process);
+                let run = jobs.request(reqwest::Method::POST, "/jobs/settings/run");
+                run.await.expect(200);
+            }
+        }
+    }
+
     pub(crate) async fn settle_only(&self, processes: &[Process]) {
         settle_clients(processes.iter().map(|of| self.admin_port(of)).collect()).await;
     }

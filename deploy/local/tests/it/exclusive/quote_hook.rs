@@ -3,7 +3,6 @@
 use std::{fs, path::Path};
 
 use deploy_api::ProcessKind;
-use reqwest::Method;
 use serde_json::json;
 use test_support::{TestServer, eventually, field, free_address};
 
@@ -41,13 +40,7 @@ async fn set(running: &Running, dashboard: &Dashboard, typed: &[(&str, &str)]) {
     dashboard
         .submit_to("/settings/quote-hook", "/quote-hook", &typed)
         .await;
-    for process in running.topology().processes {
-        if process.kind == ProcessKind::Orders {
-            let jobs = running.admin_port(&process);
-            let run = jobs.request(Method::POST, "/jobs/settings/run");
-            run.await.expect(200);
-        }
-    }
+    running.reload_settings().await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -99,9 +99,9 @@ async fn a_running_sale_shows_the_price_that_the_cart_has() {
     }
     page_with(&api, CHEAP, "\"ladle\"", true).await;
     // The cart may be at another instance of `orders` than the one that told the catalog.
-    running.settle().await;
+    running.reload_settings().await;
     let browser = with_session(&api.register().await);
-    add_to_cart(&browser, "LADLE", "1").await;
+    add_to_cart(&browser, "LADLE", "1").await.expect(303);
     let cart = browser.get("/cart").await.text;
     assert!(cart.contains("$6.17"), "{cart}");
 }
