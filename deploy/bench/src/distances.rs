@@ -104,6 +104,21 @@ pub(super) async fn run(
     let spec = Spec::read(None)?.with_wan();
     let distance = |one: usize, other: usize| spec.round_trip_ms(REGIONS[one].0, REGIONS[other].0);
     let mut network = Network::default();
+
+    // A member of etcd has one address for all peers, and sends its messages over their connections to it.
+    // So each gets a share of the distance, such that two shares add up to each round trip.
+    let all = distance(0, 1) + distance(1, 2) + distance(0, 2);
+    let advertise =
+        |at: usize, peer: &str| network.link(peer, all - 2 * distance((at + 1) % 3, (at + 2) % 3));
+    // Before our nodes, because a download blocks this thread, and with it their links.
+    let etcd = etcd
+        .map(|tools| Etcd::start_behind(&directory.join("etcd"), tools, Some(TIMING), advertise))
+        .transpose()?;
+    let etcd_leader = match &etcd {
+        Some(etcd) => Some(etcd.lead_from_first().await?),
+        None => None,
+    };
+
     let mut places = [(); 3]
         .map(|()| Addresses::free())
         .into_iter()
@@ -127,19 +142,6 @@ pub(super) async fn run(
         .post_to_leader(admin::TRANSFER_LEADER, &transfer)
         .await?;
     receive_with(&nodes.client(), &[SKU.parse()?]).await?;
-
-    // A member of etcd has one address for all peers, and sends its messages over their connections to it.
-    // So each gets a share of the distance, such that two shares add up to each round trip.
-    let all = distance(0, 1) + distance(1, 2) + distance(0, 2);
-    let advertise =
-        |at: usize, peer: &str| network.link(peer, all - 2 * distance((at + 1) % 3, (at + 2) % 3));
-    let etcd = etcd
-        .map(|tools| Etcd::start_behind(&directory.join("etcd"), tools, Some(TIMING), advertise))
-        .transpose()?;
-    let etcd_leader = match &etcd {
-        Some(etcd) => Some(etcd.lead_from_first().await?),
-        None => None,
-    };
 
     let time = Duration::from_secs(bench.args.seconds);
     for (at, (_, name)) in REGIONS.into_iter().enumerate() {
