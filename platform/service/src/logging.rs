@@ -1,6 +1,6 @@
 //! Writes the log as JSON lines to standard output.
 
-use std::{fmt::Result, fs, process};
+use std::{env, fmt::Result, fs, os::unix::fs::MetadataExt, process};
 
 use tracing::{Event, Level, Subscriber};
 use tracing_subscriber::{
@@ -46,7 +46,10 @@ pub fn init_logging(instance: Instance<'_>, traces: &TraceArgs) {
         .with_span_list(false);
     let lines = fmt::layer()
         .fmt_fields(JsonFields::new())
-        .event_format(WithRequest(lines))
+        .event_format(Line {
+            json: lines,
+            has_priority: writes_to_journal(),
+        })
         .with_filter(filter);
     let host = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let id = instance_id(&host, process::id());
@@ -86,10 +89,32 @@ fn instance_id(host: &str, pid: u32) -> String {
     }
 }
 
-/// Formats a JSON line, and puts the ids of the current request first.
-struct WithRequest(Format<Json>);
+/// A child of a systemd unit inherits the variable also if its output goes to a file.
+fn writes_to_journal() -> bool {
+    let Ok(output) = fs::metadata("/proc/self/fd/1") else {
+        return false;
+    };
+    let own = format!("{}:{}", output.dev(), output.ino());
+    env::var("JOURNAL_STREAM").is_ok_and(|stream| stream == own)
+}
 
-impl<S, N> FormatEvent<S, N> for WithRequest
+/// The prefix of sd-daemon(3), which journald removes from the message.
+fn priority(level: Level) -> &'static str {
+    match level {
+        Level::ERROR => "<3>",
+        Level::WARN => "<4>",
+        Level::INFO => "<6>",
+        _ => "<7>",
+    }
+}
+
+/// Formats a JSON line, and puts the ids of the current request first.
+struct Line {
+    json: Format<Json>,
+    has_priority: bool,
+}
+
+impl<S, N> FormatEvent<S, N> for Line
 where
     S: Subscriber + for<'a> LookupSpan<'a>,
     N: for<'a> FormatFields<'a> + 'static,
@@ -100,14 +125,20 @@ where
         mut out: Writer<'_>,
         event: &Event<'_>,
     ) -> Result {
-        let Some(request) = context::current() else {
-            return self.0.format_event(scope, out, event);
-        };
-        if *event.metadata().level() == Level::WARN && context::repeats_a_failure() {
+        let level = *event.metadata().level();
+        let request = context::current();
+        if request.is_some() && level == Level::WARN && context::repeats_a_failure() {
             return Ok(());
         }
+        if self.has_priority {
+            out.write_str(priority(level))?;
+        }
+        let Some(request) = request else {
+            return self.json.format_event(scope, out, event);
+        };
         let mut line = String::new();
-        self.0.format_event(scope, Writer::new(&mut line), event)?;
+        self.json
+            .format_event(scope, Writer::new(&mut line), event)?;
         let fields = line.strip_prefix('{').unwrap_or(&line);
         // Both ids consist of letters, digits, '-', '_' and '.', so they need no escaping.
         write!(
