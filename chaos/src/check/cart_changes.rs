@@ -183,9 +183,10 @@ fn is_unreadable(region: &str, (call_ms, last_ms): (u64, u64), faults: &[Fault])
     })
 }
 
+/// A partition separates some region from the primary, or that from its synchronous standby.
 fn delays_saving(fault: &Fault) -> bool {
     let has_database = |name: &str| name.starts_with("postgres") || name.starts_with("haproxy");
-    fault.target.split(", ").any(has_database)
+    BETWEEN_REGIONS.contains(&fault.name.as_str()) || fault.target.split(", ").any(has_database)
 }
 
 /// An empty `region` stands for any.
@@ -273,6 +274,9 @@ mod tests {
         assert_eq!(kill("postgres, redis-us", 38_000), Outcome::Pass);
         assert_eq!(kill("postgres, redis-eu", 38_000), Outcome::Fail);
         assert_eq!(kill("postgres, redis-us", 45_000), Outcome::Fail);
+        let split = |from_ms| outcome(40_000, &[("partition.halves", "inventory-us", from_ms)]);
+        assert_eq!(split(38_000), Outcome::Pass);
+        assert_eq!(split(45_000), Outcome::Fail);
     }
 
     #[test]

@@ -19,6 +19,9 @@ const NAME: &str = "drill";
 const CHECKOUTS: &str = "/ucp/v1/checkout-sessions";
 const FILL: &str = "/cart/fill";
 
+/// An assistant first asks for this multiple of the units.
+pub(super) const FIRST_WISH_FACTOR: u32 = 2;
+
 /// What a shopper gets from an assistant.
 pub(super) struct Prepared {
     pub(super) checkout: String,
@@ -171,7 +174,12 @@ impl Assistant {
         let key = Uuid::new_v4().to_string();
         let create = || {
             let request = self.http.post(format!("http://{edge}{CHECKOUTS}"));
-            self.call(edge, request.header("idempotency-key", &key).json(&wish(2)))
+            self.call(
+                edge,
+                request
+                    .header("idempotency-key", &key)
+                    .json(&wish(FIRST_WISH_FACTOR)),
+            )
         };
         let (created, _) = tokio::try_join!(create(), create())?;
         let Some(id) = created["id"].as_str() else {

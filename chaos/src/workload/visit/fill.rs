@@ -13,6 +13,7 @@ use super::{
 use crate::{
     history::{Change, Request},
     workload::{
+        assistant::FIRST_WISH_FACTOR,
         catalogue::Offer,
         shopper::{ShopperError, TIMEOUT},
     },
@@ -105,7 +106,10 @@ impl Visitor<'_> {
             _ => {}
         }
         match sessions.pop() {
-            Some(token) => self.take_over(token, wanted, call).await,
+            Some(token) => {
+                self.take_over(token, wanted, call, handover.is_some())
+                    .await;
+            }
             None => {
                 for (sku, units) in goods {
                     let added = self.change(sku.as_str(), Edit::Add(units.into()), TIMEOUT);
@@ -119,8 +123,15 @@ impl Visitor<'_> {
         Ok(handover)
     }
 
-    /// Continues the session that a link has begun at the time `call`.
-    async fn take_over(&mut self, token: String, wanted: &[(&Offer, u32)], call: u64) {
+    /// Continues the session that a link has begun at the time `call`. An assistant has first asked for
+    /// more units, which stay if a failover loses its correction.
+    async fn take_over(
+        &mut self,
+        token: String,
+        wanted: &[(&Offer, u32)],
+        call: u64,
+        is_corrected: bool,
+    ) {
         self.token = token;
         self.seen = None;
         let exchange = Exchange {
@@ -134,7 +145,8 @@ impl Visitor<'_> {
                 true => (1, None),
                 false => (*units, Some(303)),
             };
-            for units in fewest..=*units {
+            let first = (is_corrected && !offer.is_scarce).then_some(units * FIRST_WISH_FACTOR);
+            for units in first.into_iter().chain(fewest..=*units) {
                 let change = Some(Change {
                     sku: offer.sku.to_string(),
                     edit: Edit::Set(units.into()),
