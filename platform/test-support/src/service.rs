@@ -100,6 +100,10 @@ impl TestServer {
             panic!("{error}\n{said}")
         }))
     }
+
+    pub fn pid(&self) -> Pid {
+        Pid::from_child(&self.0)
+    }
 }
 
 impl Drop for TestServer {
