@@ -14,6 +14,7 @@ use std::{
     os::unix::process::CommandExt,
     path::{Path, PathBuf},
     process,
+    time::SystemTime,
 };
 
 use anyhow::{Context, ensure};
@@ -44,7 +45,8 @@ use crate::{
     },
     machines::{self, Apply, Machine},
     operate::{
-        backup, doctor,
+        archive::{Wanted, recovery_file},
+        backup, doctor, hand_over,
         init::Init,
         payment_provider, real_shop,
         region::{self, RegionArgs},
@@ -79,10 +81,15 @@ enum Command {
     /// Make this machine a part of a shop on several machines, or apply changed settings or a new package
     ///
     /// It checks everything before it changes anything, restarts only what has changed, and can be
-    /// interrupted and repeated. See /usr/share/doc/storefront/machines.md.
+    /// interrupted and repeated. See /usr/share/doc/storefront/operate/machines.md.
     Apply(Apply),
     /// Print the settings and all secrets for `apply --join` on another machine. Pipe it through ssh
     JoinFile,
+    /// Print the file that a restore from BACKUP_BUCKET needs. Keep it away from the shop's machines
+    RecoveryFile(RealShop),
+    /// Fill and check the archive while this machine has PostgreSQL's primary; a unit uses this
+    #[command(hide = true)]
+    Archive,
     /// Renew this machine's certificates, and save a backup if one is due; a timer uses this
     #[command(hide = true)]
     Upkeep,
@@ -101,10 +108,14 @@ enum Command {
     },
     /// Save a backup of your own shop now, as it does each day
     Backup(RealShop),
-    /// Create the data of your own shop from a backup
+    /// Create the data of your own shop from a backup, or from the archive in its bucket
     Restore {
-        /// The folder of one backup
+        /// The folder of one backup, or a recovery file
         backup: PathBuf,
+        /// With a recovery file: the state at this time in UTC, such as 2027-01-31T14:05:00Z; default:
+        /// the latest
+        #[arg(long, value_parser = humantime::parse_rfc3339, conflicts_with_all = ["only_databases", "nothing_lost"])]
+        time: Option<SystemTime>,
         /// Keep the inventory and the images, and restore only PostgreSQL, whose data is lost
         #[arg(long)]
         only_databases: bool,
@@ -148,7 +159,8 @@ enum Command {
     Status(Listed),
     /// Print the log of a process
     Logs {
-        /// Name of the process, as `status` shows it, or of a service that has only one
+        /// Name of the process, as `status` shows it, or of a service that has only one. On a shop's
+        /// machines, a service stands for its processes on all of them
         process: String,
         /// Print new lines until Ctrl-C
         #[arg(short, long)]
@@ -247,6 +259,17 @@ impl RealShop {
             && settings.is_ok_and(|settings| !settings.machines.is_empty())
     }
 
+    /// Root can change the packaged settings, and the shop's own user cannot.
+    fn settings(&self) -> anyhow::Result<Settings> {
+        match self.is_packaged() && hand_over::is_meant(&[]) {
+            true => Ok(Settings::read(
+                Path::new(packaged::SETTINGS),
+                Platform::Launcher,
+            )?),
+            false => Ok(self.open()?.1),
+        }
+    }
+
     fn open(&self) -> anyhow::Result<(TopologyDir, Settings)> {
         let dir = self.at.dir(self.data.as_deref())?;
         let settings = real_shop::find(&dir, self.settings.as_deref())?;
@@ -288,7 +311,7 @@ impl Named {
     fn of_launcher(&self) -> anyhow::Result<TopologyDir> {
         ensure!(
             self.machine()?.is_none(),
-            "systemd runs the processes of this machine. `systemctl list-dependencies storefront.target` lists the units for `systemctl` and `journalctl -u`"
+            "systemd runs the processes of this machine. `systemctl list-dependencies storefront.target` lists the units for `systemctl`"
         );
         TopologyDir::of(&self.name)
     }
@@ -361,6 +384,8 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         Command::Supervise(up) => up::in_background(&up),
         Command::Apply(apply) => apply.run(),
         Command::JoinFile => machines::print_join_file(),
+        Command::RecoveryFile(shop) => recovery_file::print(&shop.settings()?),
+        Command::Archive => machines::keep_archive(),
         Command::Upkeep => machines::upkeep(),
         Command::Monitor => machines::monitor(),
         Command::Doctor { send_to, shop } => {
@@ -381,13 +406,22 @@ fn execute(command: Command) -> anyhow::Result<u8> {
         }
         Command::Restore {
             backup,
+            time,
             only_databases,
             nothing_lost,
             age_identity,
             dry_run,
             shop,
         } => {
-            let identity = age_identity.as_deref();
+            let wanted = Wanted {
+                source: backup,
+                age_identity,
+                time,
+            };
+            ensure!(
+                !(nothing_lost && wanted.is_in_bucket()),
+                "the archive can lack the last minute; omit --nothing-lost"
+            );
             if shop.is_for_machines() {
                 ensure!(
                     !only_databases,
@@ -397,21 +431,14 @@ fn execute(command: Command) -> anyhow::Result<u8> {
                     !nothing_lost,
                     "with MACHINES, omit --nothing-lost, and run `storefront resume --skip-numbers 0` afterwards"
                 );
-                return machines::restore(&backup, identity, dry_run);
+                return machines::restore(&wanted, dry_run);
             }
             ensure!(
                 !dry_run,
                 "--dry-run is for a shop with MACHINES. On one machine, a restore overwrites nothing"
             );
             let (dir, settings) = shop.open()?;
-            restore::run(
-                &dir,
-                &settings,
-                &backup,
-                identity,
-                only_databases,
-                nothing_lost,
-            )
+            restore::run(&dir, &settings, &wanted, only_databases, nothing_lost)
         }
         Command::Resume { decision, at } => {
             let topology = match at.machine()? {
@@ -477,6 +504,9 @@ fn execute(command: Command) -> anyhow::Result<u8> {
             tail,
             at,
         } => {
+            if let Some(machine) = at.machine()? {
+                return machines::print_logs(&machine, &process, tail, follow);
+            }
             logs::print(&at.open_log(&process)?, tail, follow)?;
             Ok(0)
         }

@@ -3,6 +3,7 @@
 pub(crate) mod container_secrets;
 pub(crate) mod new_region;
 pub(crate) mod packaged;
+pub(crate) mod repository;
 pub(crate) mod secrets;
 pub(crate) mod settings;
 pub(crate) mod topology;

@@ -4,6 +4,8 @@
 //! connects, and Patroni and Raft decide. No machine controls another.
 
 mod apply;
+mod archive;
+mod certificates;
 mod checks;
 mod converge;
 mod credentials;
@@ -14,9 +16,11 @@ mod first_data;
 mod forget;
 mod health;
 mod layout;
+mod logs;
 mod machine;
 mod peers;
 mod postgres;
+mod reach;
 mod servers;
 mod services;
 mod shared;
@@ -24,17 +28,20 @@ mod site;
 mod system;
 mod tunnel;
 mod unit;
+mod updates;
 mod upkeep;
 
 use std::{io::IsTerminal, path::Path};
 
 use anyhow::ensure;
-use deploy_api::installation::site_of_machine;
+use deploy_api::{ProcessKind, installation::site_of_machine};
 
 pub(crate) use apply::{Apply, restore};
+pub(crate) use archive::run as keep_archive;
 pub(crate) use doctor::{monitor, run as doctor};
 pub(crate) use forget::region;
 pub(crate) use health::print_status;
+pub(crate) use logs::print as print_logs;
 pub(crate) use machine::Machine;
 pub(crate) use upkeep::{backup, run as upkeep};
 
@@ -42,6 +49,7 @@ use crate::{
     config::{packaged, settings::Settings, topology_dir::TopologyDir},
     operate::real_shop,
 };
+use certificates::Certificates;
 use files::{Files, JoinFile};
 
 /// Prints what another machine needs to join, or to get the same settings.
@@ -57,7 +65,9 @@ pub(crate) fn print_join_file() -> anyhow::Result<u8> {
         machine.is_applied(&files),
         "this machine has changes that are not applied. Run `storefront apply` first"
     );
-    JoinFile::new(machine.shared, &files).write(output.lock())?;
+    let mut file = JoinFile::new(machine.shared, &files);
+    file.certificates = Certificates::read(&layout::data(ProcessKind::Edge))?;
+    file.write(output.lock())?;
     Ok(0)
 }
 

@@ -22,8 +22,8 @@ pub use install::{
 };
 pub use patroni::{Location, Passwords, Patroni};
 pub use postgres::{
-    Postgres, PostgresPrograms, move_old_data, password_hash, postgres_client, postmaster,
-    share_with_postgres,
+    Postgres, PostgresPrograms, move_old_data, password_hash, path_for_postgres, postgres_client,
+    postmaster, share_with_postgres,
 };
 pub use programs::is_reachable_for_all;
 pub use redis::{REPAIR_REDIS, Redis};

@@ -20,7 +20,7 @@ use rustix::process::{Pid, Signal, kill_process};
 
 pub use move_data::move_old_data;
 pub use programs::{PostgresPrograms, postgres_client};
-pub(crate) use reach::path_for_postgres;
+pub use reach::path_for_postgres;
 
 use crate::spawn::{Environment, ServerError, guarded, log_to, serve, write_private};
 use programs::version_of_data;
@@ -64,18 +64,21 @@ impl Postgres {
         password: &str,
         log: &Path,
     ) -> Result<Self, ServerError> {
-        Self::start_in(&[], directory, port, password, log)
+        Self::start_in(&[], &[], directory, port, password, log)
     }
 
-    /// Like [`Postgres::start`], with more environment variables for the server.
+    /// Like [`Postgres::start`], with more environment variables and `NAME=VALUE` parameters.
     pub fn start_in(
         environment: &Environment,
+        parameters: &[String],
         directory: &Path,
         port: u16,
         password: &str,
         log: &Path,
     ) -> Result<Self, ServerError> {
-        Self::start_with(DURABLE, environment, directory, port, password, log)
+        let more = parameters.iter().map(String::as_str);
+        let all = Vec::from_iter(DURABLE.iter().copied().chain(more));
+        Self::start_with(&all, environment, directory, port, password, log)
     }
 
     /// Like [`Postgres::start`], but a power failure corrupts the data. Only for tests.
@@ -89,7 +92,7 @@ impl Postgres {
     }
 
     fn start_with(
-        durability: &[&str],
+        parameters: &[&str],
         environment: &Environment,
         directory: &Path,
         port: u16,
@@ -109,7 +112,7 @@ impl Postgres {
         }
         remove_stale_lock(&data).map_err(|source| file_error(&data, source))?;
         Self::run(
-            durability,
+            parameters,
             environment,
             &programs,
             &data,
@@ -121,7 +124,7 @@ impl Postgres {
 
     /// Starts a server with existing data.
     fn run(
-        durability: &[&str],
+        parameters: &[&str],
         environment: &Environment,
         programs: &PostgresPrograms,
         data: &Path,
@@ -146,7 +149,7 @@ impl Postgres {
             "log_line_prefix=%m [%p] %q%u@%d/%a ",
             "log_min_duration_statement=1000",
         ];
-        for setting in settings.iter().chain(durability) {
+        for setting in settings.iter().chain(parameters) {
             command.args(["-c", setting]);
         }
         let child = serve(command, "postgres", port, log)?;

@@ -310,7 +310,7 @@ fn start_late(
         show::step("Warning", format_args!("{error:#}"));
     }
     control::announce(supervisor.dir())?;
-    upkeep::publish_problems(supervisor);
+    upkeep::publish_problems(supervisor, settings.cloned());
     if let Some(settings) = settings {
         upkeep::begin(supervisor, Settings::clone(settings));
     }

@@ -28,6 +28,11 @@ pub(crate) struct Secrets {
 }
 
 impl Secrets {
+    /// The name of this data in the archive. A restore creates a new one.
+    pub(crate) fn stanza(&self) -> String {
+        format!("shop-{:.12}", self.topology_id)
+    }
+
     pub(crate) fn file(data: &Path) -> PathBuf {
         data.join("secrets.json")
     }

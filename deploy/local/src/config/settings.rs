@@ -1,5 +1,6 @@
 //! The settings file of a real shop. The launcher and Compose read the same one.
 
+mod bucket;
 mod file;
 mod machines;
 mod values;
@@ -17,6 +18,7 @@ use lettre::message::Mailbox;
 use storefront_tls::PublicTls;
 use storefront_types::Country;
 
+pub(crate) use bucket::{BUCKET, Bucket, KEY, OffSite};
 use file::File;
 pub(crate) use file::{Mistakes, quote};
 pub(crate) use machines::PublicAddress;
@@ -128,6 +130,24 @@ pub(crate) struct Backups {
     pub(crate) keep: usize,
     /// Public keys of `age`. Without any, backups are not encrypted.
     pub(crate) recipients: Vec<String>,
+    pub(crate) off_site: OffSite,
+}
+
+fn read_file(path: &Path) -> Result<String, Mistakes> {
+    fs::read_to_string(path).map_err(|error| Mistakes {
+        found: vec![(None, format!("cannot read the settings: {error}"))],
+        path: path.to_owned(),
+    })
+}
+
+/// Reads only the bucket and its key, which is all that a recovery file has.
+pub(crate) fn read_bucket(path: &Path) -> Result<Option<Bucket>, Mistakes> {
+    let mut file = File::parse(path, &read_file(path)?);
+    let bucket = OffSite::take(&mut file).bucket().cloned();
+    match file.mistakes.found.is_empty() {
+        true => Ok(bucket),
+        false => Err(file.mistakes),
+    }
 }
 
 /// The names that the template documents.
@@ -250,13 +270,7 @@ fn stripe(file: &mut File) -> Option<Stripe> {
 impl Settings {
     pub(crate) fn read(path: &Path, platform: Platform) -> Result<Self, Mistakes> {
         let path = std::path::absolute(path).unwrap_or_else(|_| path.to_owned());
-        match fs::read_to_string(&path) {
-            Ok(text) => Self::parse(&path, &text, platform),
-            Err(error) => Err(Mistakes {
-                found: vec![(None, format!("cannot read the settings: {error}"))],
-                path,
-            }),
-        }
+        Self::parse(&path, &read_file(&path)?, platform)
     }
 
     pub(crate) fn parse(path: &Path, text: &str, platform: Platform) -> Result<Self, Mistakes> {
@@ -305,11 +319,12 @@ impl Settings {
         });
         if platform == Platform::Compose {
             file.refuse_unused(
-                &["MACHINES", "BACKUP_AGE_KEY"],
+                &["MACHINES", "BACKUP_AGE_KEY", BUCKET],
                 "has no effect with Compose",
             );
         }
         let recipients = file.optional("BACKUP_AGE_KEY", values::age_recipients);
+        let off_site = OffSite::take(file);
         let machines = file.optional("MACHINES", machines::parse);
         if machines.is_some() && matches!(https, Some(Https::Proxy { .. })) {
             let advice = "must be acme or files with MACHINES. Name a CDN in TRUSTED_PROXIES";
@@ -333,10 +348,15 @@ impl Settings {
                 folder: backups?,
                 keep: keep.unwrap_or(BACKUP_KEEP),
                 recipients: recipients.unwrap_or_default(),
+                off_site,
             },
             topology: topology.unwrap_or_else(|| "one-region".into()),
             machines: machines.unwrap_or_default(),
         })
+    }
+
+    pub(crate) fn has_line(&self, name: &str) -> bool {
+        self.lines.contains_key(name)
     }
 
     /// A mistake that shows only on this machine, or with this shop's data.
@@ -387,6 +407,8 @@ mod tests {
                 "BACKUP_AGE_KEY=AGE-SECRET-KEY-1",
                 "BACKUP_AGE_KEY must be a public key",
             ),
+            ("BACKUP_BUCKET=s3://shop", "BACKUP_BUCKET must be none, or"),
+            ("BACKUP_KEY=1234", "BACKUP_KEY is incomplete"),
             ("MACHINES=eu=192.0.2.1", "MACHINES needs 3 to 5"),
             ("ACME_CA=/nowhere", "ACME_CA names /nowhere"),
             ("ACME_URL=\"https://a$b\"", "ACME_URL: put a value with $"),

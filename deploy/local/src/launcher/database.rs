@@ -11,6 +11,7 @@ use local_servers::{Etcd, Haproxy, HttpRouter, Location, Passwords, Patroni, Ups
 use crate::{
     config::{
         secrets::{ReplicationSecrets, Secrets},
+        settings::Bucket,
         topology::Spec,
         topology_dir::{Ports, TopologyDir},
     },
@@ -256,6 +257,7 @@ impl Database {
         &self,
         dir: &TopologyDir,
         secrets: &Secrets,
+        bucket: Option<&Bucket>,
     ) -> anyhow::Result<Vec<(Process, Kind)>> {
         let mut processes = Vec::new();
         let replication = match self.proxies.is_empty() {
@@ -280,6 +282,7 @@ impl Database {
                         &dir.log_of(&server.name),
                     )?;
                     Kind::Postgres {
+                        parameters: postgres_data::archive(&directory, secrets, bucket)?,
                         directory: directory.clone(),
                         port: server.port,
                         password: secrets.postgres.clone(),

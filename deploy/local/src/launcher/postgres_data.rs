@@ -1,16 +1,22 @@
 //! Prepares the data of a PostgreSQL server for its start.
 
 use std::{
+    fs,
     path::Path,
     thread,
     time::{Duration, Instant},
 };
 
 use anyhow::ensure;
-use local_servers::{move_old_data, postmaster};
+use local_servers::{move_old_data, postmaster, share_with_postgres};
 
 use crate::{
-    config::secrets::Secrets,
+    config::{
+        repository::{CONFIGURATION, Repository, postgres_parameters},
+        secrets::{Secrets, write_private},
+        settings::Bucket,
+        topology_dir::remove,
+    },
     launcher::{process_runner::STOP_LIMIT, show::step},
 };
 
@@ -39,9 +45,31 @@ pub(crate) fn move_to_installed(
     Ok(move_old_data(server, &secrets.postgres, log, report)?)
 }
 
+/// Configures pgBackRest for the server, and returns the parameters with which that archives its WAL.
+pub(crate) fn archive(
+    server: &Path,
+    secrets: &Secrets,
+    bucket: Option<&Bucket>,
+) -> anyhow::Result<Vec<String>> {
+    let file = server.join(CONFIGURATION);
+    let Some(bucket) = bucket else {
+        return remove(&file).map(|()| Vec::new());
+    };
+    fs::create_dir_all(server)?;
+    let stanza = secrets.stanza();
+    let seen = share_with_postgres(server)?;
+    let text = Repository(bucket.clone()).configuration(&stanza, &seen);
+    write_private(&file, text.as_bytes())?;
+    share_with_postgres(server)?;
+    let parameters = postgres_parameters(&stanza, &seen.join(CONFIGURATION));
+    Ok(parameters
+        .map(|(name, value)| format!("{name}={value}"))
+        .into())
+}
+
 #[cfg(test)]
 mod tests {
-    use std::{fs, os::unix::fs::PermissionsExt};
+    use std::os::unix::fs::PermissionsExt;
 
     use super::*;
 

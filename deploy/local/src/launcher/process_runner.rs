@@ -57,6 +57,8 @@ pub(crate) struct Service {
 pub(crate) enum Kind {
     Service(Box<Service>, Programs),
     Postgres {
+        /// As NAME=VALUE.
+        parameters: Vec<String>,
         directory: PathBuf,
         port: u16,
         password: String,
@@ -279,8 +281,9 @@ fn start(
             directory,
             port,
             password,
+            parameters,
         } => {
-            Postgres::start_in(environment, directory, *port, password, log)
+            Postgres::start_in(environment, parameters, directory, *port, password, log)
                 .map_err(failed)?
                 .child
         }

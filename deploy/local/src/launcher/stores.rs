@@ -14,7 +14,7 @@ use std::{
 use anyhow::{Context, anyhow, bail, ensure};
 use deploy_api::installation::launcher;
 
-pub(crate) use folders::{IMAGES, names_in};
+pub(crate) use folders::{ACME, IMAGES, names_in};
 pub(crate) use rules::{Fault, Found};
 pub(crate) use survey::{mark_created, mark_stores, survey};
 pub(crate) use upgrade::var_tmp::leave_var_tmp;

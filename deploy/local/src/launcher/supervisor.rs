@@ -577,7 +577,9 @@ impl Inner {
         };
         let databases = secrets.databases(&dir.data_of(""))?.map(url).into();
         let mut layout = Layout::new(spec.clone());
-        for (process, kind) in plan.database.servers(&dir, &secrets)? {
+        let settings = spec.settings.as_ref();
+        let bucket = settings.and_then(|settings| settings.backups.off_site.bucket());
+        for (process, kind) in plan.database.servers(&dir, &secrets, bucket)? {
             layout.put(&dir, process, kind)?;
         }
         layout.apply(&dir, plan, &programs)?;

@@ -13,6 +13,7 @@ use deploy_api::{ProcessKind, installation::FOLDER_OF_MACHINE};
 use local_servers::{Patroni, PostgresPrograms};
 
 use super::{
+    certificates::Certificates,
     checks,
     converge::Converge,
     etcd::Etcd,
@@ -33,11 +34,12 @@ use crate::{
     },
     launcher::{
         build::Programs,
+        parallel::ask_all,
         show::{self, say, step},
     },
     operate::{
-        backup::{self, encryption},
-        doctor, real_shop,
+        archive::{self, Wanted},
+        backup, disk, real_shop,
     },
 };
 
@@ -79,24 +81,31 @@ pub(crate) struct Apply {
 }
 
 /// Creates a shop's first machine from a backup.
-pub(crate) fn restore(backup: &Path, identity: Option<&Path>, dry_run: bool) -> anyhow::Result<u8> {
+pub(crate) fn restore(wanted: &Wanted, dry_run: bool) -> anyhow::Result<u8> {
     checks::system()?;
     let settings = Settings::read(Path::new(packaged::SETTINGS), Platform::Launcher)?;
     if let Some(known) = Machine::load()? {
         check_restore_continues(&known.state)?;
     }
+    let backup = &wanted.source;
     ensure!(
-        backup.join(backup::TIME).exists(),
+        wanted.is_in_bucket() || backup.join(backup::TIME).exists(),
         "{} is no backup",
         backup.display()
     );
+    let region = settings.machines.first().map(|first| first.region.clone());
+    // A download can take long.
+    checks::address(&settings.machines, region.as_deref().unwrap_or_default())?;
     let needed = COPIES_OF_THE_DATA * first_data::size(backup)?;
-    doctor::disk(Path::new(FOLDER_OF_MACHINE), needed)?;
-    // A dry run decrypts nothing.
-    let opened = (!dry_run).then(|| encryption::open(backup, identity, Path::new("/var/lib")));
+    disk::check(Path::new(FOLDER_OF_MACHINE), needed)?;
+    // A dry run fetches and decrypts nothing.
+    let opened = (!dry_run).then(|| {
+        checks::install_packages()?;
+        wanted.open(Path::new("/var/lib"))
+    });
     let opened = opened.transpose()?;
     let apply = Apply {
-        region: settings.machines.first().map(|first| first.region.clone()),
+        region,
         first: true,
         dry_run,
         ..Apply::default()
@@ -132,8 +141,10 @@ impl Apply {
         let _lock = machine::lock()?;
         let known = Machine::load()?;
         let present = Files::read()?;
+        let mut certificates = Certificates::default();
         let (incoming, files, settings) = match join_file {
-            Some((file, files)) => {
+            Some((mut file, files)) => {
+                certificates = std::mem::take(&mut file.certificates);
                 let settings = files.settings()?;
                 (Some(file), files, settings)
             }
@@ -146,7 +157,7 @@ impl Apply {
         step("Checking", format_args!("this machine, as {region}"));
         checks::address(&settings.machines, &region)?;
         checks::named_files(&settings, &files)?;
-        doctor::disk(Path::new(FOLDER_OF_MACHINE), 0)?;
+        disk::check(Path::new(FOLDER_OF_MACHINE), 0)?;
         let missing = checks::missing_packages();
         if self.dry_run && !missing.is_empty() {
             step("Installing", missing.join(", "));
@@ -156,6 +167,9 @@ impl Apply {
             return Ok(0);
         }
         checks::install_packages()?;
+        if !self.dry_run {
+            archive::check_settings(&settings)?;
+        }
         let mut machine = match (&known, incoming) {
             (Some(known), None) => self.edited(known, &settings, &files)?,
             (Some(known), Some(file)) => updated(known, file)?,
@@ -211,6 +225,7 @@ impl Apply {
             lock = None;
         }
         converge.prepare()?;
+        certificates.give_to(&layout::data(ProcessKind::Edge))?;
         if let Some(etcd) = etcd.as_ref().filter(|_| !is_connected && !has_new_secrets) {
             peers::connect(converge.machine)?;
             lock = Some(etcd.lock()?);
@@ -351,7 +366,7 @@ impl Apply {
         }
         // Last, because it skips a machine that the network has not reached yet.
         let mut others = peers::other_members(machine, etcd)?.into_iter();
-        others.try_for_each(peers::check_clock)
+        others.try_for_each(|peer| peers::check_clock(peer).map(drop))
     }
 
     /// A repeated command and the machines that follow cannot reach those with the other keys.
@@ -485,7 +500,7 @@ fn founding(
         ),
         (None, Some(dir)) => {
             first_data::take_over(&dir, &mut secrets)?;
-            doctor::disk(
+            disk::check(
                 Path::new(FOLDER_OF_MACHINE),
                 COPIES_OF_THE_DATA * first_data::size(&dir.data_of(""))?,
             )?;
@@ -606,6 +621,12 @@ fn report(
         return Ok(0);
     };
     etcd.report(machine)?;
+    let peers = Vec::from_iter(machine.others());
+    for carries in ask_all(&peers, |peer| tunnel::check_large_transfer(machine, peer)) {
+        if let Err(error) = carries {
+            step("Warning", format_args!("{error:#}"));
+        }
+    }
     let is_whole = health::absent(machine, &etcd)?.is_empty();
     let limit = if is_whole && has_changed {
         REDUNDANCY_LIMIT

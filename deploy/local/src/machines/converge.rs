@@ -15,7 +15,7 @@ use inventory_api::{AddLearnerRequest, MemberRequest, paths::admin};
 use local_servers::readiness;
 
 use super::{
-    credentials,
+    archive, credentials,
     etcd::Etcd,
     files::Files,
     first_data, health,
@@ -79,11 +79,18 @@ impl Converge<'_> {
     fn unit(&self, kind: ProcessKind) -> anyhow::Result<Unit> {
         Ok(match kind {
             ProcessKind::Etcd => servers::etcd(self.machine),
-            Postgres => servers::postgres(self.machine, &postgres::programs(self.machine)?),
+            Postgres => {
+                let archive = archive::configuration(self.machine, self.settings);
+                servers::postgres(self.machine, &postgres::programs(self.machine)?, archive)
+            }
             Haproxy => servers::haproxy(self.machine),
             Redis => servers::redis(self.machine),
             _ => self.services().unit(kind)?,
         })
+    }
+
+    fn archives(&self) -> bool {
+        self.machine.own.has_database() && self.settings.backups.off_site.bucket().is_some()
     }
 
     /// With new secrets, this machine has no peers until a second one has them too. So nothing can
@@ -152,7 +159,8 @@ impl Converge<'_> {
         if machine.own.has_database() {
             system::make_private_folder(&layout::data(Postgres), Reader::Postgres)?;
         } else {
-            servers::patroni_configuration(machine, &postgres::programs(machine)?).write()?;
+            servers::patroni_configuration(machine, &postgres::programs(machine)?, false)
+                .write()?;
         }
         credentials::write(machine)?;
         site::files(machine, self.settings)?
@@ -173,7 +181,8 @@ impl Converge<'_> {
             first_data::stop_packaged_shop()?;
         }
         tunnel::remove_stray();
-        self.ensure(&tunnel::unit(machine), READY_LIMIT, || Ok(()))
+        self.ensure(&tunnel::unit(machine), READY_LIMIT, || Ok(()))?;
+        tunnel::restore(self.machine)
     }
 
     fn ensure(
@@ -200,6 +209,17 @@ impl Converge<'_> {
         let started = &mut self.machine.state.started;
         started.insert(unit.name.clone(), unit.fingerprint());
         self.machine.save()
+    }
+
+    fn retire(&mut self, unit: &Unit) -> anyhow::Result<()> {
+        let link = Path::new(layout::UNITS_FOLDER).join(format!("{TARGET}.wants/{}", unit.name));
+        if link.is_symlink() {
+            step("Stopping", &unit.name);
+            system::systemctl(&["stop", &unit.name])?;
+            fs::remove_file(link)?;
+        }
+        self.machine.state.started.remove(&unit.name);
+        Ok(())
     }
 
     fn ensure_ready(&mut self, kind: ProcessKind, limit: Duration) -> anyhow::Result<()> {
@@ -266,6 +286,9 @@ impl Converge<'_> {
     pub(super) fn other_stores(&mut self) -> anyhow::Result<()> {
         if self.machine.own.has_database() {
             self.ensure_ready(Postgres, COPY_LIMIT)?;
+            if !self.has_new_secrets() {
+                postgres::set_archive_mode(self.machine, self.archives(), READY_LIMIT)?;
+            }
         }
         self.ensure_ready(Haproxy, READY_LIMIT)?;
         self.ensure_ready(Redis, READY_LIMIT)?;
@@ -347,6 +370,11 @@ impl Converge<'_> {
         }
         if system::is_active(&second.name) {
             system::systemctl(&["stop", &second.name])?;
+        }
+        let keeper = archive::unit(self.machine);
+        match self.archives() {
+            true => self.ensure(&keeper, READY_LIMIT, || Ok(()))?,
+            false => self.retire(&keeper)?,
         }
         for timer in upkeep::timers() {
             self.ensure(&timer, READY_LIMIT, || Ok(()))?;

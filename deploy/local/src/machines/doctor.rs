@@ -1,34 +1,38 @@
 //! `doctor` on a shop's machines.
 
-use std::path::Path;
+use std::{path::Path, sync::LazyLock};
 
-use anyhow::{Context, bail, ensure};
+use anyhow::{Context, anyhow, bail, ensure};
 use deploy_api::{PROBLEMS_FILE, ProcessKind, installation::FOLDER_OF_MACHINE};
 use lettre::Address;
 
 use super::{
+    archive::active_folder,
     etcd::Etcd,
     files::Files,
-    health,
-    layout::{self, WIREGUARD_PORT},
+    health, layout,
     machine::Machine,
     peers,
+    reach::Reach,
+    shared::Region,
     system::{self, Reader},
-    tunnel,
+    tunnel, updates,
 };
 use crate::{
-    config::settings::Settings,
+    config::settings::{Origin, Settings},
     launcher::{
-        parallel::ask_all,
-        show::{certificate_problem, print_rows, say},
+        parallel::{ask_all, both},
+        show::{certificate_problem, print_rows, say, step},
     },
     operate::{
-        doctor::{self, Finding, Report, https, monitor},
+        archive, disk,
+        doctor::{https, monitor},
+        findings::{Finding, Report, Seen},
         region::Shop,
     },
 };
 
-const EDGE_LOG: &str = "journalctl -u storefront@storefront-edge";
+const EDGE_LOG: &str = "storefront logs edge";
 
 /// The other checks have the same result on all machines.
 const CHECKS_OF_A_MACHINE: [&str; 4] = ["firewall", "disk", "backup", "audit"];
@@ -36,60 +40,94 @@ const CHECKS_OF_A_MACHINE: [&str; 4] = ["firewall", "disk", "backup", "audit"];
 const NO_QUORUM: &str = "no majority of the machines answers";
 
 pub(crate) fn run(machine: &Machine, send_to: Option<Address>) -> anyhow::Result<u8> {
-    let settings = machine.settings()?;
-    let etcd = Etcd::find(machine);
+    let settings = &machine.settings()?;
+    let reach = LazyLock::new(|| Reach::probe(machine, settings.shop.port));
+    let etcd = LazyLock::new(|| Etcd::find(machine));
     let etcd = || etcd.as_ref().context(NO_QUORUM);
+    let with_all = |check: &dyn Fn() -> Finding| match reach.unknown() {
+        Some(unknown) => Ok(unknown),
+        None => check().map(Seen::Fine),
+    };
+    let redundancy = || {
+        health::check_redundancy(machine, etcd()?)?;
+        Ok("the shop survives the loss of any one machine".to_owned())
+    };
     let mut report = Report::default();
-    report.add(
-        "settings",
-        etcd().and_then(|etcd| same_settings(machine, etcd)),
-    );
-    report.add("network", network(machine));
-    report.add("processes", processes(machine));
-    let redundancy = etcd().and_then(|etcd| health::check_redundancy(machine, etcd));
-    let survives = |()| "the shop survives the loss of any one machine".to_owned();
-    report.add("failover", redundancy.map(survives));
-    check_regularly(&mut report, machine, &settings);
-    let regions = &machine.shared.regions;
-    let findings = crate::launcher::parallel::ask_all(regions, |region| {
-        let address = [(region.address, settings.shop.port).into()];
-        https::check_at(&settings.admin, &address, &settings.https, EDGE_LOG)?;
-        https::check_at(&settings.shop, &address, &settings.https, EDGE_LOG)
-    });
-    for (region, finding) in regions.iter().zip(findings) {
-        report.add(&format!("https in {}", region.name), finding);
-    }
-    report.providers(&settings, Some(machine.topology()), send_to);
-    print_dns(machine, &settings);
+    report.side_by_side(&[
+        &|report| check_regularly(report, machine, settings, &reach),
+        &|report| report.add("settings", with_all(&|| same_settings(machine, etcd()?))),
+        &|report| report.add("network", network(machine, &reach)),
+        &|report| report.add("failover", with_all(&redundancy)),
+        &|report| report.add("updates", updates::check(machine)),
+        &|report| {
+            let regions = &machine.shared.regions;
+            let findings = ask_all(regions, |region| https_in(region, settings, &reach));
+            for (region, finding) in regions.iter().zip(findings) {
+                report.add(&format!("https in {}", region.name), finding);
+            }
+        },
+        &|report| {
+            let running = (machine.shared.cluster.as_str(), &machine.topology());
+            let folder = active_folder(machine);
+            report.add(
+                "bucket",
+                archive::check(settings, Some(running), folder.as_deref()),
+            );
+        },
+        &|report| report.providers(settings, Some(&machine.topology()), send_to.as_ref()),
+    ]);
+    print_dns(machine, settings);
     Ok(report.exit_code())
 }
 
-fn check_regularly(report: &mut Report, machine: &Machine, settings: &Settings) {
-    report.problems(&machine.topology());
-    for origin in [&settings.shop, &settings.admin] {
-        report.add("https", https::check(origin, &settings.https, EDGE_LOG));
-    }
-    // The domains lead to no edge that has left DNS.
+/// Causes come before their effects. Only the checks that need `reach` wait for it.
+fn check_regularly(
+    report: &mut Report,
+    machine: &Machine,
+    settings: &Settings,
+    reach: &LazyLock<Reach, impl FnOnce() -> Reach + Send>,
+) {
+    let by_dns = |origin: &Origin| https::check(origin, &settings.https, EDGE_LOG);
+    report.side_by_side(&[
+        &|report| report.add("machines", reach.finding()),
+        &|report| report.add("disk", disk::check(Path::new(FOLDER_OF_MACHINE), 0)),
+        &|report| report.add("processes", processes(machine, reach)),
+        &|report| report.problems(&machine.topology()),
+        &|report| report.add("https", by_dns(&settings.shop)),
+        &|report| report.add("https", by_dns(&settings.admin)),
+        &|report| edges_outside_of_dns(report, machine),
+        &|report| {
+            report.add("firewall", firewall());
+            if machine.own.has_database() {
+                report.backups(Some(&machine.shared.shop), settings);
+            }
+            report.add("audit", monitor::last_audit(&layout::own("")));
+        },
+    ]);
+}
+
+/// The domains lead to no edge that has left DNS.
+fn edges_outside_of_dns(report: &mut Report, machine: &Machine) {
     let processes = machine.topology().processes;
     let edges = Vec::from_iter(processes.iter().filter(|at| at.kind == ProcessKind::Edge));
     let problems = ask_all(&edges, |edge| certificate_problem(edge));
     for (edge, problem) in edges.iter().zip(problems) {
         if let Some(problem) = problem {
             let region = &edge.region;
-            report.add(
-                "https",
-                Err(anyhow::anyhow!(
-                    "{region} gets no shoppers: {problem}. On that machine, see `{EDGE_LOG}`"
-                )),
-            );
+            let error = anyhow!("{region} gets no shoppers: {problem}. See `{EDGE_LOG}-{region}`");
+            report.fail("https", error);
         }
     }
-    report.add("firewall", firewall());
-    report.add("disk", doctor::disk(Path::new(FOLDER_OF_MACHINE), 0));
-    if machine.own.has_database() {
-        report.backups(Some(&machine.shared.shop), settings);
+}
+
+fn https_in(region: &Region, settings: &Settings, reach: &Reach) -> Finding<Seen> {
+    if reach.is_down(&region.name) {
+        return Ok(Seen::Unknown("its machine is down".to_owned()));
     }
-    report.add("audit", monitor::last_audit(&layout::own("")));
+    let address = [(region.address, settings.shop.port).into()];
+    let check = |origin| https::check_at(origin, &address, &settings.https, EDGE_LOG);
+    let (admin, shop) = both(|| check(&settings.admin), || check(&settings.shop));
+    admin.and(shop).map(Seen::Fine)
 }
 
 /// Whether no machine before this one answers. The first one speaks for the shop.
@@ -99,21 +137,31 @@ pub(super) fn is_first(machine: &Machine) -> bool {
     !before.any(|region| health::is_ready(region, ProcessKind::Redis).is_ok())
 }
 
-/// One pass of the timer that e-mails problems to the owners, and tells them to the dashboard.
+/// One pass of the timer that restores the network, e-mails problems to the owners, and tells them to
+/// the dashboard.
 pub(crate) fn monitor() -> anyhow::Result<u8> {
     let machine = Machine::required()?;
+    if let Err(error) = tunnel::restore(&machine) {
+        step("Error", command_line::explain(&error));
+    }
     let settings = machine.settings()?;
     let mut report = Report::quiet();
-    report.add("processes", processes(&machine));
-    check_regularly(&mut report, &machine, &settings);
+    let reach = LazyLock::new(|| Reach::probe(&machine, settings.shop.port));
+    check_regularly(&mut report, &machine, &settings, &reach);
+    let folder = active_folder(&machine);
+    let archive = archive::known_problem(&settings, folder.as_deref());
+    report.problem(archive.as_ref());
     let name = &machine.own.name;
     let failures = report.failures.into_iter();
     let failures = failures.map(|(check, text)| (check, format!("Seen from {name}: {text}")));
     let is_first = is_first(&machine);
-    let is_own = |check: &str| is_first || CHECKS_OF_A_MACHINE.contains(&check);
+    let is_own = |check: &str| match check {
+        "bucket" => folder.is_some(),
+        _ => is_first || CHECKS_OF_A_MACHINE.contains(&check),
+    };
     let shop = (&machine.topology(), &settings);
     let told = monitor::tell_owners(&layout::own(""), shop, failures.collect(), is_own);
-    let unreported = Shop::unreported_problems(machine.topology())?;
+    let unreported = Shop::unreported_problems(machine.topology(), archive)?;
     system::put(&layout::own(PROBLEMS_FILE), &unreported, Reader::Services)?;
     told.map(|()| 0)
 }
@@ -138,40 +186,54 @@ fn same_settings(machine: &Machine, etcd: &Etcd) -> Finding {
     ))
 }
 
-fn network(machine: &Machine) -> Finding {
-    for peer in machine.others() {
-        ensure!(
-            tunnel::has_met(peer),
-            "WireGuard has had no answer from {} at {}. Check that it runs, and that UDP port {WIREGUARD_PORT} is open",
-            peer.name,
-            peer.address
+fn network(machine: &Machine, reach: &Reach) -> Finding<Seen> {
+    let peers = Vec::from_iter(machine.others().filter(|peer| reach.answers(&peer.name)));
+    let checked = ask_all(&peers, |peer| {
+        let (carries, clock) = both(
+            || tunnel::check_large_transfer(machine, peer),
+            || peers::check_clock(peer),
         );
-        peers::check_clock(peer)?;
+        anyhow::Ok(carries? & clock?)
+    });
+    let mut unchecked = Vec::new();
+    for (peer, is_checked) in peers.iter().zip(checked) {
+        unchecked.extend((!is_checked?).then_some(peer.name.as_str()));
     }
-    Ok("WireGuard knows all machines, and their clocks agree".to_owned())
+    if !unchecked.is_empty() {
+        let regions = unchecked.join(" and ");
+        return Ok(Seen::Unknown(format!(
+            "not checked without Redis and etcd in {regions}"
+        )));
+    }
+    let seen = "the tunnel carries large transfers to all machines, and their clocks agree";
+    Ok(reach.unknown().unwrap_or(Seen::Fine(seen.to_owned())))
 }
 
 fn firewall() -> Finding {
     ensure!(
         tunnel::has_firewall(),
-        "the shop's rules of nftables are missing, so other users of this machine reach etcd. Run `storefront apply` and `systemctl reload {}`",
-        tunnel::unit_name()
+        "the shop's rules of nftables are missing, so other users of this machine reach etcd. They return within {} s, unless `systemctl status storefront-monitor` has an error",
+        monitor::INTERVAL.as_secs()
     );
     Ok("only the shop's users reach etcd".to_owned())
 }
 
-fn processes(machine: &Machine) -> Finding {
-    let all = health::processes(machine);
-    for (process, reason) in &all {
+fn processes(machine: &Machine, reach: &Reach) -> Finding<Seen> {
+    let mut all = machine.topology().processes;
+    all.retain(|process| reach.answers(&process.region));
+    for (process, reason) in health::processes(machine, &all) {
         if let Some(reason) = reason {
             bail!(
-                "{} is not ready: {reason}. On that machine, see `journalctl -u {}`",
-                process.name,
-                layout::unit(process.kind)
+                "{0} is not ready: {reason}. See `storefront logs {0}`",
+                process.name
             );
         }
     }
-    Ok(format!("all {} are ready", all.len()))
+    let count = all.len();
+    Ok(match reach.unknown() {
+        Some(_) => Seen::Unknown(format!("the {count} on the machines that answer are ready")),
+        None => Seen::Fine(format!("all {count} are ready")),
+    })
 }
 
 fn print_dns(machine: &Machine, settings: &Settings) {

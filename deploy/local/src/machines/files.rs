@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::{
+    certificates::Certificates,
     layout::{SETTINGS_FOLDER, VARIABLES},
     shared::{FORMAT, Shared},
     system::{self, Reader},
@@ -33,7 +34,7 @@ const MAX_DEPTH: usize = 16;
 
 pub(super) const PROMETHEUS_TARGETS: &str = "targets.json";
 
-/// `apply` writes these for each machine.
+/// `apply` writes these for each machine. Since 0.5, it writes the targets elsewhere.
 const RENDERED: [&str; 2] = ["site.toml", PROMETHEUS_TARGETS];
 
 /// By their paths below the folder of the settings.
@@ -145,6 +146,8 @@ pub(super) struct JoinFile {
     pub(super) shared: Shared,
     /// In Base64.
     files: BTreeMap<String, String>,
+    #[serde(default)]
+    pub(super) certificates: Certificates,
 }
 
 impl JoinFile {
@@ -154,6 +157,7 @@ impl JoinFile {
             version: env!("CARGO_PKG_VERSION").to_owned(),
             shared,
             files: files.0.iter().map(encode).collect(),
+            certificates: Certificates::default(),
         }
     }
 

@@ -11,6 +11,7 @@ use anyhow::{Context, ensure};
 use deploy_api::ProcessKind;
 
 use super::{
+    certificates::Certificates,
     layout,
     machine::Machine,
     postgres,
@@ -20,12 +21,13 @@ use super::{
 use crate::{
     config::{
         secrets::TokenKeys,
-        settings::Backups,
+        settings::{Backups, OffSite},
         topology_dir::{TopologyDir, remove},
         wiring::Port,
     },
     launcher::{build::Programs, node_ids::NodeIds, show::step, stores},
     operate::{
+        archive::CERTIFICATES,
         backup::{self, INVENTORYCTL, SNAPSHOT, Source},
         real_shop, restore,
     },
@@ -104,6 +106,7 @@ pub(super) fn close_packaged_shop(programs: &Programs) -> anyhow::Result<PathBuf
             folder: moving(),
             keep: 1,
             recipients: Vec::new(),
+            off_site: OffSite::Undecided,
         };
         let saved = Source::of(&dir, &topology, programs).and_then(|source| source.save(&backups));
         if saved.is_err() {
@@ -114,16 +117,8 @@ pub(super) fn close_packaged_shop(programs: &Programs) -> anyhow::Result<PathBuf
         system::put(&dir.root().join(MOVED), b"", Reader::Everybody)?;
     }
     stop_packaged_shop()?;
-    let certificates = TopologyDir::packaged().data_of("acme");
-    if certificates.exists() {
-        let edge = layout::data(ProcessKind::Edge);
-        let mut copy = Command::new("cp");
-        backup::run(
-            copy.arg("--archive").arg(certificates.join(".")).arg(&edge),
-            0,
-        )?;
-        system::give_to_services(&edge)?;
-    }
+    Certificates::read(&TopologyDir::packaged().data_of(stores::ACME))?
+        .give_to(&layout::data(ProcessKind::Edge))?;
     let saved = backup::list(&moving()).pop().map(|(_, folder)| folder);
     saved.with_context(|| format!("the backup in {} is missing", moving().display()))
 }
@@ -156,6 +151,7 @@ pub(super) fn restore(machine: &Machine, programs: &Programs, backup: &Path) -> 
     step("Restoring", "images and the inventory");
     restore::unpack_images(backup, &layout::images())?;
     system::give_to_services(&layout::data(ProcessKind::Catalog))?;
+    Certificates::read(&backup.join(CERTIFICATES))?.give_to(&layout::data(ProcessKind::Edge))?;
     let unit = layout::unit(ProcessKind::Inventory);
     system::systemctl(&["stop", &unit])?;
     let data = layout::data(ProcessKind::Inventory);

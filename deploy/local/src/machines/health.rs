@@ -44,8 +44,8 @@ pub(super) fn is_ready(region: &Region, kind: ProcessKind) -> anyhow::Result<()>
 }
 
 /// Each process, and why it is not ready.
-pub(super) fn processes(machine: &Machine) -> Vec<(Process, Option<String>)> {
-    crate::launcher::parallel::ask_all(&machine.topology().processes, |process| {
+pub(super) fn processes(machine: &Machine, all: &[Process]) -> Vec<(Process, Option<String>)> {
+    crate::launcher::parallel::ask_all(all, |process| {
         let region = machine.shared.region(&process.region);
         let ready = region.and_then(|region| is_ready(region, process.kind));
         let reason = ready.err().map(|error| error.to_string());
@@ -99,7 +99,7 @@ pub(super) fn check_redundancy(machine: &Machine, etcd: &Etcd) -> anyhow::Result
 }
 
 pub(crate) fn print_status(machine: &Machine, output: Output) -> anyhow::Result<u8> {
-    let processes = processes(machine);
+    let processes = processes(machine, &machine.topology().processes);
     let leader = show::leader(&machine.topology());
     let mut rows = vec![["PROCESS", "REGION", "ADDRESS", "STATE", ""].map(str::to_owned)];
     let mut list = Vec::new();

@@ -78,12 +78,12 @@ pub(super) fn other_members<'a>(
     Ok(others)
 }
 
-pub(super) fn check_clock(peer: &Region) -> anyhow::Result<()> {
+/// Returns false if the peer's etcd, which tells the time, does not answer.
+pub(super) fn check_clock(peer: &Region) -> anyhow::Result<bool> {
     let before = SystemTime::now();
-    // A machine that is down has no clock to compare.
     let Ok(response) = readiness::response(&peer.at(ProcessKind::Etcd, Port::Main), "/version")
     else {
-        return Ok(());
+        return Ok(false);
     };
     let date = response
         .lines()
@@ -99,7 +99,7 @@ pub(super) fn check_clock(peer: &Region) -> anyhow::Result<()> {
         peer.name,
         difference.as_secs()
     );
-    Ok(())
+    Ok(true)
 }
 
 /// Fails unless a machine without data can become a member.

@@ -4,22 +4,24 @@ use std::{
     fmt::Write,
     path::{Path, PathBuf},
     process::Command,
+    time::Duration,
 };
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use deploy_api::{ProcessKind, installation::FOLDER_OF_MACHINE};
-use local_servers::{PostgresPrograms, password_hash, postgres_client, readiness};
+use local_servers::{Patroni, PostgresPrograms, password_hash, postgres_client, readiness};
 
 use super::{
+    layout,
     machine::Machine,
-    servers::SOCKET_FOLDER,
+    servers::{PATRONI_FILE, SOCKET_FOLDER},
     shared::{REPLICATOR, Region, SUPERUSER},
     system,
 };
 use crate::{
     config::{secrets::DATABASES, wiring::Port},
-    launcher::database::databases_script,
-    operate::doctor,
+    launcher::{database::databases_script, show::step},
+    operate::disk,
 };
 
 /// A login takes several round trips between continents.
@@ -58,8 +60,45 @@ fn psql(host: &str) -> Command {
     psql
 }
 
-fn run(script: &str) -> anyhow::Result<()> {
-    system::run_with_input(&mut psql(&format!("/run/{SOCKET_FOLDER}")), script).map(drop)
+fn run(script: &str) -> anyhow::Result<String> {
+    system::run_with_input(&mut psql(&format!("/run/{SOCKET_FOLDER}")), script)
+}
+
+/// Restarts the server in place if the mode differs, which no reload changes.
+pub(super) fn set_archive_mode(
+    machine: &Machine,
+    is_on: bool,
+    limit: Duration,
+) -> anyhow::Result<()> {
+    let wanted = if is_on { "on" } else { "off" };
+    let mode = || anyhow::Ok(run("show archive_mode;")?.trim().to_owned());
+    // A server that does not run gets the mode at its start, and must not hold up a repair.
+    if !mode().is_ok_and(|mode| mode != wanted) {
+        return Ok(());
+    }
+    step("Restarting", "PostgreSQL, for its archive");
+    let own = machine.own.process(ProcessKind::Postgres);
+    let file = layout::config(PATRONI_FILE).display().to_string();
+    let restart = [
+        "-c",
+        &file,
+        "restart",
+        "--pending",
+        "--force",
+        &machine.shared.cluster,
+        &own,
+    ];
+    // Patroni needs a moment to notice its new configuration.
+    system::wait(limit, || {
+        if mode()? == wanted {
+            let rest = machine.own.at(ProcessKind::Postgres, Port::Admin);
+            return Patroni::readiness(&rest).map_err(anyhow::Error::msg);
+        }
+        bail!(
+            "for PostgreSQL: {}",
+            system::run("patronictl", &restart)?.trim()
+        )
+    })
 }
 
 /// Fails unless this machine has room for a copy of the primary.
@@ -75,7 +114,7 @@ pub(super) fn check_room_for_standby(machine: &Machine) -> anyhow::Result<()> {
     let said = system::run_with_input(&mut client, query)
         .with_context(|| format!("cannot read the size of PostgreSQL in {}", primary.name))?;
     let bytes: u64 = said.trim().parse().context("PostgreSQL names no size")?;
-    doctor::disk(Path::new(FOLDER_OF_MACHINE), bytes)
+    disk::check(Path::new(FOLDER_OF_MACHINE), bytes)
         .map(drop)
         .with_context(|| {
             format!(
@@ -97,11 +136,11 @@ pub(super) fn set_roles(machine: &Machine) -> anyhow::Result<()> {
         let hash = password_hash(&secrets.password(role));
         writeln!(script, "alter role {role} password '{hash}';")?;
     }
-    run(&(script + "commit;"))
+    run(&(script + "commit;")).map(drop)
 }
 
 /// Only before the shop has opened: they have what an interrupted restore has written.
 pub(super) fn drop_databases() -> anyhow::Result<()> {
-    let drop = |name| format!("drop database if exists {name} with (force);\n");
-    run(&DATABASES.map(drop).concat())
+    let statement = |name| format!("drop database if exists {name} with (force);\n");
+    run(&DATABASES.map(statement).concat()).map(drop)
 }

@@ -13,12 +13,12 @@ use super::{
     system::Reader,
     unit::{self, File, Unit},
 };
-use crate::config::{packaged, topology::raft_timing, wiring::Port};
+use crate::config::{packaged, repository, topology::raft_timing, wiring::Port};
 
 /// The folder below `/run` with PostgreSQL's socket. Only its user and root can enter it.
 pub(super) const SOCKET_FOLDER: &str = "storefront-postgres";
 
-const PATRONI_FILE: &str = "patroni.json";
+pub(super) const PATRONI_FILE: &str = "patroni.json";
 
 /// The shortest that Patroni 3.2 and later accept.
 const LEASE_S: u64 = 20;
@@ -73,7 +73,7 @@ pub(super) fn redis(machine: &Machine) -> Unit {
     let data = layout::data(Redis);
     // Redis may evict only keys that expire. The others hold changes that PostgreSQL does not have yet.
     let text = format!(
-        "bind {}\nport {}\nrequirepass {}\ndir {}\nsave \"\"\nappendonly yes\nmaxmemory 256mb\nmaxmemory-policy volatile-lru\n",
+        "bind {}\nport {}\nrequirepass {}\ndir {}\nsave \"\"\nappendonly yes\nmaxmemory 256mb\nmaxmemory-policy volatile-lru\nlogfile /dev/null\nsyslog-enabled yes\n",
         machine.own.private(),
         port(Redis, Port::Main),
         machine.shared.secrets.password("redis"),
@@ -116,6 +116,7 @@ pub(super) fn etcd(machine: &Machine) -> Unit {
         ("ETCD_PRE_VOTE", "true".to_owned()),
         ("ETCD_AUTO_COMPACTION_RETENTION", "1h".to_owned()),
         ("ETCD_LOGGER", "zap".to_owned()),
+        ("ETCD_LOG_OUTPUTS", "systemd/journal".to_owned()),
     ];
     if machine.shared.etcd_api == "etcd" {
         variables.push(("ETCD_ENABLE_V2", "true".to_owned()));
@@ -150,6 +151,8 @@ pub(super) fn haproxy(machine: &Machine) -> Unit {
         found.map(|at| at.private().to_string()).unwrap_or_default()
     };
     let text = proxy.configuration(&machine.own.private().to_string(), host_of, PROXY_TIMEOUT_S);
+    // This format begins with the priority.
+    let text = text.replace("format raw", "format short");
     let settings = config("haproxy.cfg", Reader::Everybody, text);
     let lines = format!(
         "ExecStart=/usr/sbin/haproxy -db -f {}",
@@ -159,7 +162,7 @@ pub(super) fn haproxy(machine: &Machine) -> Unit {
 }
 
 /// Machines without PostgreSQL have it for `patronictl`. `programs` is the folder of PostgreSQL's binaries.
-pub(super) fn patroni_configuration(machine: &Machine, programs: &Path) -> File {
+pub(super) fn patroni_configuration(machine: &Machine, programs: &Path, archives: bool) -> File {
     let own = &machine.own;
     let shared = &machine.shared;
     let member = Patroni {
@@ -211,16 +214,27 @@ pub(super) fn patroni_configuration(machine: &Machine, programs: &Path) -> File 
     ]);
     let parameters = &mut server["parameters"];
     parameters["unix_socket_directories"] = format!("/run/{SOCKET_FOLDER}").into();
+    parameters["log_destination"] = "syslog".into();
+    parameters["syslog_sequence_numbers"] = "off".into();
     // The sessions of a lost region hold their locks until the server notices it.
     parameters["tcp_keepalives_idle"] = 10.into();
     parameters["tcp_keepalives_interval"] = 3.into();
     parameters["tcp_keepalives_count"] = 3.into();
     parameters["tcp_user_timeout"] = 20_000.into();
+    // Until a restart has ended the archive mode, PostgreSQL would keep all WAL without a command.
+    parameters["archive_command"] = "true".into();
+    if archives {
+        let file = layout::config(repository::CONFIGURATION);
+        for (name, value) in repository::postgres_parameters(&shared.cluster, &file) {
+            parameters[name] = value.into();
+        }
+    }
     config(PATRONI_FILE, Reader::Postgres, format!("{all:#}\n"))
 }
 
-pub(super) fn postgres(machine: &Machine, programs: &Path) -> Unit {
-    let settings = patroni_configuration(machine, programs);
+/// `archive` is the configuration of pgBackRest.
+pub(super) fn postgres(machine: &Machine, programs: &Path, archive: Option<File>) -> Unit {
+    let settings = patroni_configuration(machine, programs, archive.is_some());
     // A primary must not outlive its Patroni, which alone can demote it.
     let lines = format!(
         "ExecStart=/usr/bin/patroni {}\nExecReload=/bin/sh -c 'kill -HUP $MAINPID'\nKillMode=mixed\nRuntimeDirectory={SOCKET_FOLDER}\nRuntimeDirectoryMode=0700",
@@ -228,7 +242,8 @@ pub(super) fn postgres(machine: &Machine, programs: &Path) -> Unit {
     );
     let (name, script) = Patroni::SCRIPT;
     let script = config(name, Reader::Everybody, script.to_owned());
-    server(Postgres, "postgres", &lines, vec![script, settings])
+    let files = archive.into_iter().chain([script, settings]);
+    server(Postgres, "postgres", &lines, files.collect())
 }
 
 #[cfg(test)]
@@ -242,7 +257,7 @@ mod tests {
             redis(&machine),
             etcd(&machine),
             haproxy(&machine),
-            postgres(&machine, Path::new("/bin")),
+            postgres(&machine, Path::new("/bin"), None),
         ];
         for unit in units {
             let all: String = unit.files.iter().map(|file| file.text.as_str()).collect();

@@ -1,7 +1,5 @@
 //! The files with which drills, Prometheus and `inventoryctl` find the shop.
 
-use std::path::Path;
-
 use deploy_api::{ProcessKind, installation::SITE_OF_MACHINE};
 use serde_json::{Map, Value, json};
 
@@ -69,7 +67,6 @@ pub(super) fn files(machine: &Machine, settings: &Settings) -> anyhow::Result<Ve
         "credentials": {"staff_keys": machine.token_keys().staff, "inventory_tls": tls, "service_tls": tls},
         "driver": {"builtin": "systemd", "vars": {"HERE": machine.own.name}},
     });
-    let targets_file = Path::new(layout::SETTINGS_FOLDER).join(PROMETHEUS_TARGETS);
     files.extend([
         file(
             SITE_OF_MACHINE.into(),
@@ -77,7 +74,7 @@ pub(super) fn files(machine: &Machine, settings: &Settings) -> anyhow::Result<Ve
             toml::to_string(&site)?,
         ),
         file(
-            targets_file,
+            layout::own(PROMETHEUS_TARGETS),
             Reader::Everybody,
             format!("{:#}\n", json!(targets)),
         ),

@@ -1,8 +1,8 @@
 //! The WireGuard network between the machines.
 
-use std::{fmt::Write, net::SocketAddr, path::Path, process::Command};
+use std::{fmt::Write, net::SocketAddr, path::Path, process::Command, time::Duration};
 
-use anyhow::Context;
+use anyhow::{Context, bail};
 use deploy_api::ProcessKind;
 
 use super::{
@@ -12,13 +12,30 @@ use super::{
     system::{self, Reader},
     unit::{File, Unit},
 };
-use crate::config::{packaged, topology_dir::remove, wiring::Port};
+use crate::{
+    config::{
+        packaged,
+        topology_dir::remove,
+        wiring::{Network, Port},
+    },
+    launcher::show::step,
+};
 
 /// The routing table of root's connections, and the priority of its rule.
 const TABLE: u32 = 213;
 
 /// Keeps a way back open through a firewall or a NAT.
 const KEEPALIVE_S: u32 = 25;
+
+/// Fits into any path of 1,360 bytes. `wg-quick` would derive it from the machine's interface, which
+/// in a cloud takes larger packets than the internet does.
+const MTU: u32 = 1_280;
+
+/// Two hundred full packets, which take five round trips in each direction.
+const LARGE_TRANSFER_BYTES: usize = 256 * 1024;
+
+/// Longest silence during that transfer.
+const TRANSFER_TIMEOUT: Duration = Duration::from_secs(4);
 
 pub(super) fn unit_name() -> String {
     format!("wg-quick@{INTERFACE}.service")
@@ -42,17 +59,17 @@ fn configuration(machine: &Machine, extras: &str) -> String {
     text
 }
 
-/// The commands of `nft` that replace the shop's table in one transaction.
+/// The hook of each chain, and its rule for packets to the private network.
 ///
 /// Linux accepts packets for the private addresses on any interface, so a rule drops those of
 /// neighbours. etcd asks for no credentials, and tells Patroni which commands to run. So each machine
 /// keeps its other users and its containers from all members.
-fn firewall() -> String {
+fn rules() -> [(&'static str, String); 3] {
     let ports = [Port::Main, Port::Peer].map(|port| layout::port(ProcessKind::Etcd, port));
     let [client, peer] = ports.map(Option::unwrap_or_default);
     let to_etcd = format!("tcp dport {{ {client}, {peer} }}");
     let trusted = format!(r#"{{ "root", "{}", "postgres" }}"#, packaged::USER);
-    let rules = [
+    [
         (
             "input",
             format!(r#"iifname != {{ "lo", "{INTERFACE}" }} drop"#),
@@ -62,9 +79,13 @@ fn firewall() -> String {
             format!("{to_etcd} meta skuid != {trusted} reject with tcp reset"),
         ),
         ("forward", format!("{to_etcd} drop")),
-    ];
+    ]
+}
+
+/// The commands of `nft` that replace the shop's table in one transaction.
+fn firewall() -> String {
     let mut commands = format!("add table ip {INTERFACE}; flush table ip {INTERFACE}");
-    for (hook, rule) in rules {
+    for (hook, rule) in rules() {
         let _ = write!(
             commands,
             "; add chain ip {INTERFACE} {hook} {{ type filter hook {hook} priority -20; }}; add rule ip {INTERFACE} {hook} ip daddr {NETWORK} {rule}"
@@ -73,21 +94,78 @@ fn firewall() -> String {
     commands
 }
 
-/// A reload of `nftables.service` usually removes all tables.
 pub(super) fn has_firewall() -> bool {
-    let chain = system::run("nft", &["list", "chain", "ip", INTERFACE, "output"]);
-    chain.is_ok_and(|chain| chain.contains("skuid"))
+    let table = system::run("nft", &["list", "table", "ip", INTERFACE]);
+    table.is_ok_and(|table| table.matches(NETWORK).count() == rules().len())
+}
+
+/// The shell command that gives root's connections their own address.
+fn routing(machine: &Machine) -> String {
+    let root = layout::address_of_root(machine.own.number);
+    format!(
+        "ip route replace {NETWORK} dev {INTERFACE} src {root} table {TABLE} && {{ ip rule delete priority {TABLE} 2>/dev/null || true; ip rule add uidrange 0-0 to {NETWORK} lookup {TABLE} priority {TABLE}; }}"
+    )
+}
+
+/// Sets again what others have removed from a running tunnel: `nft flush ruleset` removes the firewall,
+/// and a restart of systemd-networkd the routing rule.
+pub(super) fn restore(machine: &Machine) -> anyhow::Result<()> {
+    if !system::is_active(&unit_name()) {
+        return Ok(());
+    }
+    if !has_firewall() {
+        step("Restoring", "the shop's rules of nftables");
+        system::run("nft", &[&firewall()])?;
+    }
+    let table = TABLE.to_string();
+    let is_listed = |what| {
+        let listed = system::run("ip", &[what, "list", "table", &table]);
+        listed.is_ok_and(|listed| listed.contains(NETWORK))
+    };
+    if !is_listed("rule") || !is_listed("route") {
+        step("Restoring", "the shop's routing rule");
+        system::run("sh", &["-c", &routing(machine)])?;
+    }
+    let link = system::run("ip", &["link", "show", INTERFACE])?;
+    if !link.contains(&format!(" mtu {MTU} ")) {
+        step("Restoring", "the MTU of the tunnel");
+        system::run("ip", &["link", "set", INTERFACE, "mtu", &MTU.to_string()])?;
+    }
+    Ok(())
+}
+
+/// A path that drops large packets still carries the handshake, pings and health checks. Returns false
+/// if the peer's Redis, which echoes the data, does not answer at all.
+pub(super) fn check_large_transfer(machine: &Machine, peer: &Region) -> anyhow::Result<bool> {
+    let url = machine.redis_url(&peer.at(ProcessKind::Redis, Port::Main));
+    let client = redis::Client::open(url)?;
+    let Ok(mut redis) = client.get_connection_with_timeout(TRANSFER_TIMEOUT) else {
+        return Ok(false);
+    };
+    redis.set_read_timeout(Some(TRANSFER_TIMEOUT))?;
+    redis.set_write_timeout(Some(TRANSFER_TIMEOUT))?;
+    let sent = vec![0; LARGE_TRANSFER_BYTES];
+    match redis::cmd("ECHO").arg(&sent).query::<Vec<u8>>(&mut redis) {
+        Ok(echo) => Ok(echo == sent),
+        Err(error) if error.is_timeout() => bail!(
+            "the tunnel to {} carries small packets, but a transfer of {} KiB stalls. The path must take UDP packets of 1,360 bytes",
+            peer.name,
+            LARGE_TRANSFER_BYTES / 1024
+        ),
+        Err(_) => Ok(false),
+    }
 }
 
 fn whole_configuration(machine: &Machine) -> String {
     let own = machine.own.private();
     let root = layout::address_of_root(machine.own.number);
     let firewall = firewall();
+    let routing = routing(machine);
     let extras = format!(
         r#"Address = {own}/23, {root}/32
+MTU = {MTU}
 PreUp = nft '{firewall}'
-PostUp = ip route replace {NETWORK} dev %i src {root} table {TABLE}
-PostUp = ip rule delete priority {TABLE} 2>/dev/null || true; ip rule add uidrange 0-0 to {NETWORK} lookup {TABLE} priority {TABLE}
+PostUp = {routing}
 PostDown = ip rule delete priority {TABLE} || true; nft delete table ip {INTERFACE} || true
 "#
     );
@@ -96,11 +174,14 @@ PostDown = ip rule delete priority {TABLE} || true; nft delete table ip {INTERFA
 
 pub(super) fn unit(machine: &Machine) -> Unit {
     let name = unit_name();
+    let nft = format!("/usr/sbin/nft '{}'", firewall());
     // The reload of `wg-quick` runs no `PreUp`.
     let drop_in = format!(
-        "[Unit]\nPartOf={TARGET}\nStartLimitIntervalSec=0\n[Service]\nRestart=on-failure\nRestartSec=2\nExecReload=/usr/sbin/nft '{}'\n",
-        firewall()
+        "[Unit]\nPartOf={TARGET}\nStartLimitIntervalSec=0\n[Service]\nRestart=on-failure\nRestartSec=2\nExecReload={nft}\n"
     );
+    // Debian's firewall flushes all tables whenever it starts, reloads or stops.
+    let after_flush =
+        format!("[Service]\nExecStartPost=-{nft}\nExecReload=-{nft}\nExecStopPost=-{nft}\n");
     let files = vec![
         File {
             path: format!("/etc/wireguard/{INTERFACE}.conf").into(),
@@ -108,6 +189,7 @@ pub(super) fn unit(machine: &Machine) -> Unit {
             text: whole_configuration(machine),
         },
         File::of_systemd(&format!("{name}.d/machine.conf"), drop_in),
+        File::of_systemd("nftables.service.d/storefront.conf", after_flush),
     ];
     Unit {
         name,
@@ -195,10 +277,10 @@ mod tests {
     use super::{super::machine::tests::machine_in, *};
 
     #[test]
-    fn a_start_and_a_reload_both_keep_other_users_from_etcd() {
+    fn a_start_and_the_reloads_keep_other_users_from_etcd() {
         let unit = unit(&machine_in("us"));
         let rule = r#"output ip daddr 10.213.0.0/23 tcp dport { 2379, 2380 } meta skuid != { "root", "storefront", "postgres" } reject"#;
-        for key in ["PreUp", "ExecReload"] {
+        for key in ["PreUp", "ExecReload", "ExecStartPost", "ExecStopPost"] {
             let mut lines = unit.files.iter().flat_map(|file| file.text.lines());
             let command = lines.find(|line| line.starts_with(key)).unwrap();
             assert!(command.contains(rule), "{command}");

@@ -1,4 +1,5 @@
-//! What timers do on each machine: they renew the internal certificates, save backups, and watch the shop.
+//! What timers do on each machine: they renew the internal certificates, save backups, restart updated
+//! servers, and watch the shop.
 
 use std::{
     path::{Path, PathBuf},
@@ -12,6 +13,7 @@ use super::{
     machine::{self, Machine},
     system::{self, Reader},
     unit::{File, Unit},
+    updates,
 };
 use crate::{
     config::packaged,
@@ -31,7 +33,7 @@ pub(super) fn timers() -> [Unit; 2] {
     [
         timer(
             "upkeep",
-            "backups and certificates",
+            "backups, certificates and updates",
             "1h",
             "TimeoutStartSec=12h",
         ),
@@ -91,13 +93,31 @@ pub(crate) fn backup(machine: &Machine) -> anyhow::Result<PathBuf> {
 }
 
 pub(crate) fn run() -> anyhow::Result<u8> {
-    // An `apply` that runs renews them itself.
-    if let Ok(_lock) = machine::lock() {
-        let machine = Machine::required()?;
-        if machine.state.secrets == machine.shared.secrets.id {
-            credentials::write(&machine)?;
+    let mut code = 0;
+    // A task that fails does not keep the next from running.
+    for task in [save_and_audit, renew] {
+        if let Err(error) = task() {
+            step("Error", command_line::explain(&error));
+            code = 1;
         }
     }
+    Ok(code)
+}
+
+fn renew() -> anyhow::Result<()> {
+    // An `apply` that runs renews the certificates itself.
+    let Ok(_lock) = machine::lock() else {
+        return Ok(());
+    };
+    let machine = Machine::required()?;
+    if machine.state.secrets == machine.shared.secrets.id {
+        credentials::write(&machine)?;
+        updates::restart_outdated(&machine)?;
+    }
+    Ok(())
+}
+
+fn save_and_audit() -> anyhow::Result<()> {
     let machine = Machine::required()?;
     let age = backup::age(
         Some(&machine.shared.shop),
@@ -112,5 +132,5 @@ pub(crate) fn run() -> anyhow::Result<u8> {
     if age.is_some() && is_first(&machine) || monitor::last_audit(&folder).is_err() {
         monitor::audit_if_due(&folder, &machine.topology(), &machine.settings()?)?;
     }
-    Ok(0)
+    Ok(())
 }

@@ -15,19 +15,19 @@ use uuid::Uuid;
 
 use crate::{
     config::{
+        secrets::Secrets,
         settings::Settings,
         topology::Spec,
         topology_dir::{TopologyDir, without_other_shop},
     },
-    launcher::{build::Programs, show::say, stores},
-    operate::{backup, payment_provider, real_shop, region::Shop},
+    launcher::{build::Programs, stores},
+    operate::{
+        archive, backup, disk,
+        findings::{FAILED, Finding, Report, Seen},
+        payment_provider, real_shop,
+        region::Shop,
+    },
 };
-
-/// Exit code if a check fails.
-const FAILED: u8 = 4;
-
-/// PostgreSQL's log alone can grow by 1 GB, and a full disk stops checkouts.
-const MIN_FREE_BYTES: u64 = 2_000_000_000;
 
 /// A daily backup may take this long.
 const BACKUP_SLACK: Duration = Duration::from_secs(2 * 60 * 60);
@@ -35,39 +35,7 @@ const BACKUP_SLACK: Duration = Duration::from_secs(2 * 60 * 60);
 /// A new leader has the reports of all instances after this time.
 const REPORTS_ARRIVE: Duration = Duration::from_secs(3);
 
-/// What a check has seen, or what is wrong and what to do.
-pub(crate) type Finding = anyhow::Result<String>;
-
-/// Prints findings, and keeps those that have failed.
-#[derive(Default)]
-pub(crate) struct Report {
-    is_quiet: bool,
-    /// The name of each check, and what is wrong.
-    pub(crate) failures: Vec<(String, String)>,
-}
-
 impl Report {
-    pub(crate) fn quiet() -> Self {
-        Self {
-            is_quiet: true,
-            failures: Vec::new(),
-        }
-    }
-
-    pub(crate) fn add(&mut self, name: &str, finding: Finding) {
-        let line = match finding {
-            Ok(seen) => format!("ok      {name}: {seen}"),
-            Err(error) => {
-                let error = command_line::explain(&error);
-                self.failures.push((name.to_owned(), error.to_string()));
-                format!("FAILED  {name}: {error}")
-            }
-        };
-        if !self.is_quiet {
-            say(line);
-        }
-    }
-
     /// Adds the list of problems that `region status` shows.
     pub(crate) fn problems(&mut self, topology: &Topology) {
         let read = || {
@@ -76,18 +44,19 @@ impl Report {
             anyhow::Ok((shop.problems(&state), state))
         };
         let mut found = read();
-        if !found
-            .as_ref()
-            .is_ok_and(|(problems, _)| problems.is_empty())
-        {
+        // A silent node is a problem that no later report takes back.
+        let is_settled = found.as_ref().is_ok_and(|(problems, state)| {
+            problems.is_empty()
+                || state.leader.is_some() && state.nodes.iter().any(|node| !node.responds)
+        });
+        if !is_settled {
             thread::sleep(REPORTS_ARRIVE);
             found = read();
         }
         if let Ok((_, state)) = &found
             && let Some(advice) = state.quicker_region()
-            && !self.is_quiet
         {
-            say(format_args!("note    latency: {advice}"));
+            self.note("latency", &advice.to_string());
         }
         let problems = found.map(|(problems, _)| problems);
         let no_leader = |error| vec![ShopProblem::no_leader(format!("{error:#}"))];
@@ -95,8 +64,12 @@ impl Report {
         if problems.is_empty() {
             self.add("shop", Ok("it sells, and reports no problem".to_owned()));
         }
-        for problem in problems {
-            self.add(&problem.code, Err(anyhow!("{problem}")));
+        self.problem(&problems);
+    }
+
+    pub(crate) fn problem<'a>(&mut self, found: impl IntoIterator<Item = &'a ShopProblem>) {
+        for problem in found {
+            self.fail(&problem.code, anyhow!("{problem}"));
         }
     }
 
@@ -104,20 +77,18 @@ impl Report {
     pub(crate) fn providers(
         &mut self,
         settings: &Settings,
-        topology: Option<Topology>,
-        send_to: Option<Address>,
+        topology: Option<&Topology>,
+        send_to: Option<&Address>,
     ) {
-        self.add("mail", mail::check(settings, send_to));
-        self.add("payments", payments(topology, settings));
+        self.side_by_side(&[
+            &|report| report.add("mail", mail::check(settings, send_to)),
+            &|report| report.add("payments", payments(topology, settings)),
+        ]);
     }
 
     pub(crate) fn backups(&mut self, shop: Option<&str>, settings: &Settings) {
-        self.add("disk", disk(&settings.backups.folder, 0));
+        self.add("disk", disk::check(&settings.backups.folder, 0));
         self.add("backup", backup_age(shop, &settings.backups.folder));
-    }
-
-    pub(crate) fn exit_code(&self) -> u8 {
-        if self.failures.is_empty() { 0 } else { FAILED }
     }
 }
 
@@ -136,7 +107,12 @@ pub(crate) fn run(
         report.add("inventory", inventory(topology));
     }
     check_regularly(&mut report, dir, topology.as_ref(), settings);
-    report.providers(settings, topology, send_to);
+    let secrets = Secrets::load(&dir.data_of("")).ok().flatten();
+    let stanza = secrets.map(|secrets| secrets.stanza());
+    let running = stanza.as_deref().zip(topology.as_ref());
+    let keeper = running.map(|_| dir.root());
+    report.add("bucket", archive::check(settings, running, keeper));
+    report.providers(settings, topology.as_ref(), send_to.as_ref());
     report.exit_code()
 }
 
@@ -160,7 +136,7 @@ pub(crate) fn check_regularly(
     for origin in [&settings.shop, &settings.admin] {
         report.add("https", https::check(origin, &settings.https, &logs));
     }
-    report.add("disk", disk(&dir.data_of(""), 0));
+    report.add("disk", disk::check(&dir.data_of(""), 0));
     report.backups(backup::id_of(dir).as_deref(), settings);
     report.add("audit", monitor::last_audit(dir.root()));
 }
@@ -244,13 +220,13 @@ fn inventory(topology: &Topology) -> Finding {
     Ok("it is ready for this version of `orders`".to_owned())
 }
 
-fn payments(topology: Option<Topology>, settings: &Settings) -> Finding {
+fn payments(topology: Option<&Topology>, settings: &Settings) -> Finding<Seen> {
     let Some(stripe) = &settings.stripe else {
         if let Some(topology) = topology {
-            payment_provider::check(&topology, &Programs::build(&["orders"], false)?, settings)?;
+            payment_provider::check(topology, &Programs::build(&["orders"], false)?, settings)?;
         }
         let seen = "no online payments. Turn on a manual payment method in the dashboard, or set PAYMENTS=stripe";
-        return Ok(seen.to_owned());
+        return Ok(Seen::Fine(seen.to_owned()));
     };
     // The shop may still run with other keys.
     let folder = tempfile::tempdir()?;
@@ -273,27 +249,11 @@ fn payments(topology: Option<Topology>, settings: &Settings) -> Finding {
             failed.trim().trim_end_matches('.')
         );
     }
-    let mode = match stripe.is_live() {
-        true => "live key",
-        false => "test key, with which no money moves",
-    };
-    Ok(format!(
-        "Stripe has the webhook endpoint, and accepts the {mode}"
-    ))
-}
-
-/// `more_bytes` are needed beside the usual reserve.
-pub(crate) fn disk(folder: &Path, more_bytes: u64) -> Finding {
-    // Before the first start, the folder is missing.
-    let existing = folder.ancestors().find(|at| at.exists()).unwrap_or(folder);
-    let disk = rustix::fs::statvfs(existing).with_context(|| folder.display().to_string())?;
-    let free = disk.f_bavail.saturating_mul(disk.f_frsize);
-    let seen = format!("{} MB are free for {}", free / 1_000_000, folder.display());
-    ensure!(
-        free >= MIN_FREE_BYTES + more_bytes,
-        "only {seen}. Enlarge the disk, or lower BACKUP_KEEP"
-    );
-    Ok(seen)
+    let seen = "Stripe has the webhook endpoint, and accepts the";
+    Ok(match stripe.is_live() {
+        true => Seen::Fine(format!("{seen} live key")),
+        false => Seen::Warning(format!("{seen} test key, with which no money moves")),
+    })
 }
 
 fn backup_age(shop: Option<&str>, folder: &Path) -> Finding {
@@ -306,8 +266,5 @@ fn backup_age(shop: Option<&str>, folder: &Path) -> Finding {
     };
     let seen = format!("the newest is {} h old", age.as_secs() / 3600);
     ensure!(age <= backup::INTERVAL + BACKUP_SLACK, "{seen}. {advice}");
-    Ok(format!(
-        "{seen}. Copy {} to another machine",
-        folder.display()
-    ))
+    Ok(seen)
 }

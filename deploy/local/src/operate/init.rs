@@ -7,7 +7,7 @@ use std::{
     path::{Path, PathBuf},
 };
 
-use anyhow::{Context, bail};
+use anyhow::{Context, ensure};
 use clap::Args;
 use deploy_api::installation::{home, launcher};
 use storefront_types::Country;
@@ -18,6 +18,7 @@ use crate::{
         settings::{TEMPLATE, country, origin, quote},
     },
     launcher::show::say,
+    operate::archive::fetch_settings,
 };
 
 #[derive(Clone, Debug, Args)]
@@ -31,6 +32,9 @@ pub(crate) struct Init {
     /// Domain of the shop, such as shop.example. The dashboard gets admin.shop.example
     #[arg(long)]
     domain: Option<String>,
+    /// Take the settings of a lost shop from its archive, which this recovery file names
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["shop_name", "country", "domain"])]
+    from: Option<PathBuf>,
     /// The file to write, or - to print it; default: shop.env in the folder for shops
     #[arg(long, env = "STOREFRONT_SETTINGS", value_name = "FILE")]
     settings: Option<PathBuf>,
@@ -48,21 +52,35 @@ impl Init {
     pub(crate) fn run(&self) -> anyhow::Result<u8> {
         let file = self.settings.clone().unwrap_or_else(default_file);
         if file == Path::new("-") {
-            say(self.text(packaged::BACKUPS)?.trim_end());
+            let text = match &self.from {
+                Some(recovery) => fetch_settings(recovery, None)?,
+                None => self.text(packaged::BACKUPS)?,
+            };
+            say(text.trim_end());
             return Ok(0);
         }
         let file = std::path::absolute(file)?;
         let is_packaged = file == Path::new(packaged::SETTINGS);
-        let text = self.text(if is_packaged {
-            packaged::BACKUPS
-        } else {
-            "backups"
-        })?;
-        match create(&file, &text, is_packaged) {
-            Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                bail!("{} exists already; edit it, or remove it", file.display())
-            }
-            created => created.with_context(|| format!("cannot write {}", file.display()))?,
+        ensure!(
+            !file.exists(),
+            "{} exists already; edit it, or remove it",
+            file.display()
+        );
+        let text = match &self.from {
+            Some(recovery) => fetch_settings(recovery, file.parent())?,
+            None if is_packaged => self.text(packaged::BACKUPS)?,
+            None => self.text("backups")?,
+        };
+        create(&file, &text, is_packaged)
+            .with_context(|| format!("cannot write {}", file.display()))?;
+        if let Some(recovery) = &self.from {
+            say(format_args!(
+                "Wrote {}\nCorrect MACHINES in it if the addresses have changed. Then run `{} restore {}`",
+                file.display(),
+                launcher(),
+                recovery.display()
+            ));
+            return Ok(0);
         }
         let start = if is_packaged {
             packaged::START.to_owned()

@@ -25,6 +25,7 @@ use crate::{
         stores::{self, Found, RESTORING},
     },
     operate::{
+        archive,
         backup::{self, encryption},
         init,
     },
@@ -72,6 +73,10 @@ pub(crate) fn spec(settings: Settings) -> Result<Spec, Mistakes> {
         || spec.payments != Payments::None
     {
         let what = "is only for tests: it has latencies, faults, plaintext or test payments";
+        return Err(settings.mistake("TOPOLOGY", what));
+    }
+    if spec.postgres.is_some() && settings.backups.off_site.bucket().is_some() {
+        let what = "has standbys on one machine, which are only for practice, and have no archive. Set BACKUP_BUCKET=none";
         return Err(settings.mistake("TOPOLOGY", what));
     }
     spec.settings = Some(Arc::new(settings));
@@ -187,6 +192,7 @@ pub(crate) fn check_machine(settings: &Settings) -> anyhow::Result<()> {
             settings.mistake(name, format!("is {address}: {error}. {advice}"))
         );
     }
+    archive::check_settings(settings)?;
     check_backups(settings)
 }
 

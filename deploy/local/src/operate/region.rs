@@ -101,6 +101,12 @@ struct How {
 /// Twice a usual TTL.
 const DNS_DRAIN: Duration = Duration::from_secs(60);
 
+/// Makes the synchronous standby of a region the primary, and drains nothing.
+pub(crate) fn move_primary(shop: &Shop, to: &str) -> anyhow::Result<()> {
+    let how = How::default();
+    Mover { shop, how }.switch_to(to)
+}
+
 impl RegionArgs {
     /// False if the flags name a shop.
     pub(crate) fn is_for_default_shop(&self) -> bool {

@@ -12,7 +12,7 @@ use crate::{
     config::{
         packaged,
         secrets::write_private,
-        settings::Settings,
+        settings::{OffSite, Settings},
         topology::Spec,
         topology_dir::{TopologyDir, remove},
     },
@@ -20,11 +20,12 @@ use crate::{
         build::Programs,
         node_ids::NodeIds,
         show::{say, step},
-        stores::{self, Fault, IMAGES, ONLY_DATABASES, RESTORING, UNFINISHED},
+        stores::{self, ACME, Fault, IMAGES, ONLY_DATABASES, RESTORING, UNFINISHED},
         supervisor::{Supervisor, install_servers},
     },
     operate::{
-        backup::{self, IMAGE_ARCHIVE, INVENTORYCTL, SNAPSHOT, TIME, encryption},
+        archive::{CERTIFICATES, Wanted},
+        backup::{self, IMAGE_ARCHIVE, INVENTORYCTL, SNAPSHOT, TIME},
         real_shop::{self, MARK},
     },
 };
@@ -35,16 +36,18 @@ const NEEDS_A_LOOK: i32 = 4;
 pub(crate) fn run(
     dir: &TopologyDir,
     settings: &Settings,
-    backup: &Path,
-    identity: Option<&Path>,
+    wanted: &Wanted,
     only_databases: bool,
     nothing_lost: bool,
 ) -> anyhow::Result<u8> {
-    let spec = real_shop::spec(settings.clone())?;
-    let opened = encryption::open(backup, identity, &home())?;
+    // The archive begins when the restored shop has opened.
+    let mut closed = settings.clone();
+    closed.backups.off_site = OffSite::Undecided;
+    let spec = real_shop::spec(closed)?;
+    install_servers(&spec)?;
+    let opened = wanted.open(&home())?;
     let backup = &opened.folder;
     let programs = Programs::build(&["inventory-raft", "orders", INVENTORYCTL], false)?;
-    install_servers(&spec)?;
     real_shop::rename_demo(dir)?;
     dir.make()?;
     let _lock = dir.lock()?;
@@ -168,6 +171,13 @@ fn fill_other_stores(
         *ids = NodeIds::founded_by(region)
     })?;
     unpack_images(backup, &supervisor.dir().data_of(IMAGES))?;
+    let certificates = backup.join(CERTIFICATES);
+    if certificates.exists() {
+        let mut copy = Command::new("cp");
+        copy.args(["--recursive", "--preserve=mode"])
+            .arg(certificates);
+        backup::run(copy.arg(supervisor.dir().data_of(ACME)), 0)?;
+    }
 
     let mut services = supervisor.services().into_iter();
     let found = services.find_map(|service| Some((service.name, service.node?)));
@@ -208,8 +218,7 @@ pub(crate) fn reconcile(
     say(backup::run(&mut reconcile, NEEDS_A_LOOK)?.trim_end());
     if !nothing_lost {
         say(format_args!(
-            "The backup is from {}, and no store knows what happened since. So sales, gift cards, invoice numbers and licence keys are on hold. Once the shop runs, `{} resume` says how to end that",
-            since.trim(),
+            "No store knows what happened after the backup. So sales, gift cards, invoice numbers and licence keys are on hold. Once the shop runs, `{} resume` says how to end that",
             launcher()
         ));
     }

@@ -4,24 +4,29 @@
 
 use std::{
     fs::{self, OpenOptions},
+    net::SocketAddr,
     thread,
     time::{Duration, Instant},
 };
 
+use anyhow::Context;
 use deploy_api::ProcessKind;
+use local_servers::path_for_postgres;
 
 use crate::{
     config::{
-        secrets::write_private,
+        secrets::{Secrets, write_private},
         settings::{Backups, Settings},
     },
     launcher::{
-        certificates::Certificates, process_runner::MAX_LOG_BYTES, show::step,
+        certificates::Certificates, process_runner::MAX_LOG_BYTES, show::step, stores::ACME,
         supervisor::Supervisor,
     },
     operate::{
+        archive::{self, Keeper, Primary},
         backup,
-        doctor::{self, Report, monitor},
+        doctor::{self, monitor},
+        findings::Report,
         region::Shop,
     },
 };
@@ -41,13 +46,15 @@ const PUBLISH_INTERVAL: Duration = Duration::from_secs(5);
 const FAILOVER_PUBLISH_INTERVAL: Duration = Duration::from_secs(2);
 
 /// Tells the dashboard and the live page the problems that they cannot find themselves.
-pub(crate) fn publish_problems(supervisor: &Supervisor) {
+pub(crate) fn publish_problems(supervisor: &Supervisor, settings: Option<Settings>) {
     let interval = match supervisor.topology().http_of(ProcessKind::Etcd).is_empty() {
         true => PUBLISH_INTERVAL,
         false => FAILOVER_PUBLISH_INTERVAL,
     };
-    repeat(supervisor, interval, |shop| {
-        let found = Shop::unreported_problems(shop.topology())?;
+    repeat(supervisor, interval, move |shop| {
+        let of_archive = |settings| archive::known_problem(settings, Some(shop.dir().root()));
+        let of_archive = settings.as_ref().and_then(of_archive);
+        let found = Shop::unreported_problems(shop.topology(), of_archive)?;
         let file = shop.dir().problems_file();
         if shop.is_stopping() || fs::read(&file).is_ok_and(|known| known == found) {
             return Ok(());
@@ -63,6 +70,15 @@ pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
     repeat(supervisor, MINUTE, rotate_logs);
     repeat(supervisor, MINUTE, renew_certificates);
     repeat(supervisor, MINUTE, move |shop| save_if_due(shop, &backups));
+    if let Some(mut keeper) = Keeper::new(&settings, supervisor.dir().root()) {
+        let mut primary = None;
+        repeat(supervisor, archive::PASS_INTERVAL, move |shop| {
+            keeper.pass(match &primary {
+                Some(primary) => primary,
+                None => primary.insert(primary_of(shop)?),
+            })
+        });
+    }
     repeat(supervisor, monitor::INTERVAL, move |shop| {
         report_problems(shop, &settings)
     });
@@ -79,7 +95,7 @@ pub(crate) fn begin(supervisor: &Supervisor, settings: Settings) {
 fn repeat(
     supervisor: &Supervisor,
     interval: Duration,
-    task: impl Fn(&Supervisor) -> anyhow::Result<()> + Send + 'static,
+    mut task: impl FnMut(&Supervisor) -> anyhow::Result<()> + Send + 'static,
 ) {
     let supervisor = supervisor.clone();
     thread::spawn(move || {
@@ -99,10 +115,29 @@ fn report_problems(supervisor: &Supervisor, settings: &Settings) -> anyhow::Resu
     let mut report = Report::quiet();
     report.add("processes", doctor::all_run(&topology));
     doctor::check_regularly(&mut report, dir, Some(&topology), settings);
+    report.problem(&archive::known_problem(settings, Some(dir.root())));
     if supervisor.is_stopping() {
         return Ok(());
     }
     monitor::tell_owners(dir.root(), (&topology, settings), report.failures, |_| true)
+}
+
+fn primary_of(supervisor: &Supervisor) -> anyhow::Result<Primary> {
+    let dir = supervisor.dir();
+    let topology = supervisor.topology();
+    let secrets = Secrets::load(&dir.data_of(""))?.context("the shop has no secrets")?;
+    let server = topology.process("postgres").context("no PostgreSQL")?;
+    let address: SocketAddr = server.http.parse()?;
+    Ok(Primary {
+        shop: backup::id_of(dir).context("the shop has no id")?,
+        stanza: secrets.stanza(),
+        server: path_for_postgres(&dir.data_of(&server.name))?,
+        host: address.ip().to_string(),
+        port: address.port(),
+        password: secrets.postgres,
+        certificates: dir.data_of(ACME),
+        topology,
+    })
 }
 
 fn save_if_due(supervisor: &Supervisor, backups: &Backups) -> anyhow::Result<()> {

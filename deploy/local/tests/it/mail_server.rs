@@ -175,7 +175,12 @@ async fn the_password_is_encrypted_and_the_greeting_has_the_shops_domain() {
 
         let line = ask_doctor(&user, &url);
         assert_eq!(take_heard(), expected, "doctor: {url}");
-        assert_eq!(line.starts_with("ok"), password.is_some(), "{url}: {line}");
+        let verdict = match (password, remark) {
+            (None, _) => "FAILED",
+            (_, "ok") => "ok",
+            _ => "warning",
+        };
+        assert!(line.starts_with(verdict), "{url}: {line}");
         assert!(line.contains(remark), "{url}: {line}");
         assert!(!line.contains("secret"), "{line}");
 

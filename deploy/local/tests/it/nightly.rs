@@ -1,6 +1,7 @@
 //! Slow tests, which `cargo deploy test --nightly` runs.
 
 mod backup;
+mod bucket;
 mod drills;
 mod encrypted;
 mod faults;

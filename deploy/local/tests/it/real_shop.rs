@@ -100,6 +100,7 @@ impl Providers {
             ("ACME_CA", pebble.ca.to_str().unwrap()),
             ("SMTP_URL", &format!("smtp://{}", at(smtp))),
             ("MAIL_FROM", "hello@shop.example"),
+            ("BACKUP_BUCKET", "none"),
             ("PAYMENTS", "stripe"),
             ("STRIPE_SECRET_KEY", "sk_test_merchant"),
             ("ALLOW_TEST_PAYMENTS", "true"),

@@ -16,12 +16,16 @@ const CONTROL: &str = include_str!("../../../storefront/debian/control");
 /// Lays the files out as Debian wants them, in the working directory.
 const LAYOUT: &str = r#"
 debian=$WORKSPACE/deploy/storefront/debian
-mkdir -p usr/lib/systemd/system usr/share/doc/storefront DEBIAN
+mkdir -p usr/lib/systemd/system usr/share/doc/storefront usr/share/storefront DEBIAN
 cp -al "$FILES/programs" usr/lib/storefront
 cp -a "$FILES/commands" usr/bin
 cp -a "$FILES/share/." usr/share
 cp "$debian"/*.service usr/lib/systemd/system
-for page in open-your-shop install machines; do cp "$WORKSPACE/docs/operate/$page.md" usr/share/doc/storefront; done
+cp -r "$WORKSPACE/docs/operate" "$WORKSPACE/docs/runbooks" usr/share/doc/storefront
+observability=$WORKSPACE/deploy/observability
+cp -r "$observability/rules" "$observability/dashboards" usr/share/storefront
+sed -e 's, \[rules/, [/usr/share/storefront/rules/,' -e 's, \[targets.json, [/var/lib/storefront-machine/targets.json,' \
+    "$observability/prometheus.yml" >usr/share/storefront/prometheus.yml
 cp "$WORKSPACE/LICENSE" usr/share/doc/storefront/copyright
 install -m 755 "$debian/postinst" "$debian/prerm" DEBIAN
 find usr -type f -exec md5sum {} + >DEBIAN/md5sums

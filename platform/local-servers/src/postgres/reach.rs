@@ -22,7 +22,7 @@ use crate::{
 
 /// The path under which PostgreSQL's programs find an existing directory. It is valid until this
 /// process ends.
-pub(crate) fn path_for_postgres(directory: &Path) -> Result<PathBuf, ServerError> {
+pub fn path_for_postgres(directory: &Path) -> Result<PathBuf, ServerError> {
     let failed = |source| file_error(directory, source);
     if !rustix::process::geteuid().is_root() {
         return Ok(directory.to_owned());

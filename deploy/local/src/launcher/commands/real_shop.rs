@@ -3,13 +3,16 @@
 use deploy_api::ProcessKind;
 
 use super::{Nodes, Service};
-use crate::config::{
-    settings::{
-        self, Https, Settings,
-        variables::{Host, PublicEdge},
+use crate::{
+    config::{
+        settings::{
+            self, Https, Settings,
+            variables::{Host, PublicEdge},
+        },
+        topology::Spec,
+        topology_dir::Ports,
     },
-    topology::Spec,
-    topology_dir::Ports,
+    launcher::stores::ACME,
 };
 
 /// A proxy's configuration names the ports of the first region.
@@ -45,7 +48,7 @@ impl Nodes<'_> {
         let first = services.iter().find(|at| at.kind == ProcessKind::Admin);
         let dashboard = first.map(|first| first.http.clone()).unwrap_or_default();
         let public = PublicEdge {
-            acme_folder: &self.dir.data_of("acme"),
+            acme_folder: &self.dir.data_of(ACME),
             dashboard: &dashboard,
             mapped: None,
         };

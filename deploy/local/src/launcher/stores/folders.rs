@@ -4,6 +4,8 @@ use std::{fs, io, path::Path};
 
 use anyhow::Context;
 
+/// Has the public certificates.
+pub(crate) const ACME: &str = "acme";
 pub(crate) const IMAGES: &str = "pictures";
 
 /// The sorted names in a folder, which need not exist.

@@ -28,15 +28,19 @@ const EXTENSION: &str = ".age";
 const READABLE: [&str; 2] = [TIME, SHOP];
 
 /// A private folder for a backup without encryption, which is deleted with this value.
-pub(super) struct Plaintext {
-    pub(super) folder: PathBuf,
+pub(crate) struct Plaintext {
+    pub(crate) folder: PathBuf,
     _lock: File,
 }
 
 impl Plaintext {
-    /// It has one name, so that the next command deletes what a killed one has left.
     pub(super) fn below(parent: &Path) -> anyhow::Result<Self> {
-        let folder = parent.join("storefront-plaintext");
+        Self::named(&parent.join("storefront-plaintext"))
+    }
+
+    /// Each use has one name, so that the next command deletes what a killed one has left.
+    pub(crate) fn named(folder: &Path) -> anyhow::Result<Self> {
+        let folder = folder.to_owned();
         let failed = || format!("cannot create {}", folder.display());
         let made = fs::DirBuilder::new()
             .recursive(true)
@@ -108,6 +112,15 @@ pub(crate) struct Opened {
     _copy: Option<Plaintext>,
 }
 
+impl From<Plaintext> for Opened {
+    fn from(copy: Plaintext) -> Self {
+        Self {
+            folder: copy.folder.clone(),
+            _copy: Some(copy),
+        }
+    }
+}
+
 /// Decrypts the backup below `scratch` if it is encrypted, and checks that it is complete.
 pub(crate) fn open(
     backup: &Path,
@@ -138,8 +151,5 @@ pub(crate) fn open(
         run(age.arg(backup.join(&name)), 0)?;
     }
     check_complete(&copy.folder)?;
-    Ok(Opened {
-        folder: copy.folder.clone(),
-        _copy: Some(copy),
-    })
+    Ok(copy.into())
 }

@@ -11,8 +11,10 @@ use anyhow::{Context, anyhow, ensure};
 use deploy_api::installation::launcher;
 use rustls::{ClientConfig, ClientConnection, RootCertStore, Stream};
 
-use super::Finding;
-use crate::config::settings::{Https, Origin};
+use crate::{
+    config::settings::{Https, Origin},
+    operate::findings::Finding,
+};
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 

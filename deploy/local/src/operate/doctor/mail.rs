@@ -6,8 +6,10 @@ use anyhow::{Context, anyhow, ensure};
 use lettre::{Address, AsyncTransport, Message, message::header::ContentType, transport::smtp};
 use storefront_smtp::{SmtpUrl, advice};
 
-use super::Finding;
-use crate::config::settings::Settings;
+use crate::{
+    config::settings::Settings,
+    operate::findings::{Finding, Seen},
+};
 
 /// For the whole conversation. A mail server on another continent needs about two seconds.
 const TIMEOUT: Duration = Duration::from_secs(30);
@@ -16,7 +18,7 @@ fn explain(error: smtp::Error) -> anyhow::Error {
     anyhow!("{error}. {}", advice(&error))
 }
 
-pub(super) fn check(settings: &Settings, send_to: Option<Address>) -> Finding {
+pub(super) fn check(settings: &Settings, send_to: Option<&Address>) -> Finding<Seen> {
     let url = SmtpUrl::parse(&settings.smtp_url)?;
     let runtime = tokio::runtime::Builder::new_current_thread()
         .enable_all()
@@ -25,7 +27,11 @@ pub(super) fn check(settings: &Settings, send_to: Option<Address>) -> Finding {
     let seen = runtime.block_on(talk).ok().context(
         "the mail server does not respond. Check host, port and encryption in SMTP_URL. Some hosting providers block ports for mail",
     )??;
-    Ok([vec![seen], url.warnings()].concat().join(". Warning: "))
+    let warnings = url.warnings();
+    Ok(match warnings.is_empty() {
+        true => Seen::Fine(seen),
+        false => Seen::Warning(format!("{}. Otherwise, {seen}", warnings.join("; "))),
+    })
 }
 
 pub(super) fn send(
@@ -52,7 +58,7 @@ pub(super) fn send(
     })
 }
 
-async fn talk(url: &SmtpUrl, settings: &Settings, send_to: Option<Address>) -> Finding {
+async fn talk(url: &SmtpUrl, settings: &Settings, send_to: Option<&Address>) -> Finding {
     let server = url.transport(&settings.mail_from.email, TIMEOUT)?;
     let Some(to) = send_to else {
         let is_connected = server.test_connection().await.map_err(explain)?;

@@ -14,11 +14,14 @@ use deploy_api::{Topology, installation::tool};
 use lettre::Address;
 use serde::{Deserialize, Serialize};
 
-use super::{Finding, mail};
+use super::mail;
 use crate::{
     config::{secrets::write_private, settings::Settings, topology_dir::without_other_shop},
     launcher::build::Programs,
-    operate::backup,
+    operate::{
+        backup,
+        findings::{Finding, Seen},
+    },
 };
 
 pub(crate) const INTERVAL: Duration = Duration::from_secs(20);
@@ -27,7 +30,7 @@ pub(crate) const INTERVAL: Duration = Duration::from_secs(20);
 const STEADY_S: u64 = 30;
 
 /// A new shop needs longer for its certificate and its first backup.
-const SLOW_CHECKS: [&str; 2] = ["https", "backup"];
+const SLOW_CHECKS: [&str; 3] = ["https", "backup", "bucket"];
 const SLOW_STEADY_S: u64 = 10 * 60;
 
 const OWNERS_INTERVAL_S: u64 = 10 * 60;
@@ -50,11 +53,11 @@ struct State {
     owners: Vec<String>,
     owners_read_s: u64,
     /// By the name of the check.
-    problems: BTreeMap<String, Seen>,
+    problems: BTreeMap<String, Problem>,
 }
 
 #[derive(Clone, Serialize, Deserialize)]
-struct Seen {
+struct Problem {
     text: String,
     first_s: u64,
     last_s: u64,
@@ -73,7 +76,7 @@ struct News {
 impl State {
     fn observe(&mut self, failures: Vec<(String, String)>, now_s: u64) -> News {
         for (name, text) in failures {
-            let seen = self.problems.entry(name).or_insert(Seen {
+            let seen = self.problems.entry(name).or_insert(Problem {
                 text: String::new(),
                 first_s: now_s,
                 last_s: now_s,
@@ -83,7 +86,7 @@ impl State {
             seen.text = text;
             seen.last_s = now_s;
         }
-        let is_over = |seen: &Seen| now_s.saturating_sub(seen.last_s) >= STEADY_S;
+        let is_over = |seen: &Problem| now_s.saturating_sub(seen.last_s) >= STEADY_S;
         self.problems
             .retain(|_, seen| seen.is_told || !is_over(seen));
         let mut news = News::default();
@@ -236,7 +239,7 @@ fn age(file: fs::Metadata) -> Option<Duration> {
     file.modified().ok()?.elapsed().ok()
 }
 
-pub(crate) fn last_audit(folder: &Path) -> Finding {
+pub(crate) fn last_audit(folder: &Path) -> Finding<Seen> {
     let unfinished = fs::metadata(folder.join(UNFINISHED_FILE)).ok();
     ensure!(
         unfinished
@@ -246,14 +249,15 @@ pub(crate) fn last_audit(folder: &Path) -> Finding {
         tool("chaos")
     );
     let Ok(findings) = fs::read_to_string(folder.join(AUDIT_FILE)) else {
-        return Ok("the first one runs an hour after the start".to_owned());
+        let when = "none has run here yet. The first one runs an hour after the start";
+        return Ok(Seen::Unknown(when.to_owned()));
     };
     ensure!(
         findings.is_empty(),
         "the stores disagreed at the last audit, which is repeated hourly. Run `{} audit`, and see docs/operate/audit.md{findings}",
         tool("chaos")
     );
-    Ok("the last one agreed".to_owned())
+    Ok(Seen::Fine("the last one agreed".to_owned()))
 }
 
 #[cfg(test)]

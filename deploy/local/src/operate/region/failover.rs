@@ -4,7 +4,7 @@ use deploy_api::{Process, ProcessKind, Topology};
 use local_servers::readiness;
 use serde_json::Value;
 
-use crate::launcher::parallel::ask_all;
+use crate::launcher::parallel::{ask_all, both};
 
 /// Only for a topology with standbys.
 #[derive(Clone, Debug, Default)]
@@ -66,7 +66,10 @@ impl Failover {
             return None;
         }
         let members = of_kind(ProcessKind::Etcd);
-        let responding = answering(&members, "/version");
+        let (responding, servers) = both(
+            || answering(&members, "/version"),
+            || ask_all(&servers, |server| Server::read(server)),
+        );
         let healthy = answering(&responding, "/health");
         // A machine that was forgotten, or has not joined, is in the topology but no member.
         let voters = healthy.iter().find_map(|member| {
@@ -78,7 +81,6 @@ impl Failover {
             let members = list["members"].as_array()?.iter();
             Some(members.filter(|member| member["isLearner"] != true).count())
         });
-        let servers = ask_all(&servers, |server| Server::read(server));
         let servers = || servers.iter().flatten();
         let successor = servers().find(|server| server.is_synchronous);
         Some(Self {

@@ -120,6 +120,14 @@ impl Mover<'_> {
         Ok(())
     }
 
+    pub(super) fn switch_to(&self, to: &str) -> anyhow::Result<()> {
+        let switchover = self.checked(|state| {
+            let moves = !state.has_primary_in(to);
+            moves.then(|| self.switchover(state, to)).transpose()
+        })?;
+        switchover.map_or(Ok(()), |command| self.move_primary(command, to))
+    }
+
     pub(super) fn forget(&self, region: &Region, control: Option<&Control>) -> anyhow::Result<()> {
         let name = region.as_str();
         let topology = self.shop.topology.as_ref();

@@ -4,8 +4,10 @@ use std::{env, process::Command, time::UNIX_EPOCH};
 
 use anyhow::Context;
 use deploy_api::{ProcessKind, Topology, installation::installed};
+use futures_util::future::join_all;
 use inventory_api::{
-    Accepted, AdminClient, AdminError, AlarmKind, Alarms, NodeStatus, Placement, paths::admin,
+    Accepted, AdminClient, AdminError, AlarmKind, Alarms, Member, NodeStatus, Placement,
+    paths::admin,
 };
 use local_servers::readiness;
 use serde::Serialize;
@@ -17,7 +19,10 @@ use super::{
     failover::Failover,
     state::{Node, State},
 };
-use crate::launcher::{build::Programs, parallel::ask_all};
+use crate::launcher::{
+    build::Programs,
+    parallel::{ask_all, both},
+};
 
 /// Entries that a healthy node may lack. A busy leader writes as many in a second.
 const MAX_LAG: u64 = 1_000;
@@ -57,10 +62,9 @@ impl Shop {
 
     /// Like [`Self::state`], with what etcd and Patroni say. A member that is down takes seconds.
     pub(crate) fn state_with_failover(&self) -> anyhow::Result<State> {
-        Ok(State {
-            failover: self.topology.as_ref().and_then(Failover::read),
-            ..self.state()?
-        })
+        let topology = self.topology.as_ref();
+        let (failover, state) = both(|| topology.and_then(Failover::read), || self.state());
+        Ok(State { failover, ..state? })
     }
 
     /// The reported problems of the shop, and those of its failover.
@@ -90,14 +94,18 @@ impl Shop {
     }
 
     /// The content of [`deploy_api::PROBLEMS_FILE`]. The list is empty if no inventory node responds,
-    /// which `orders` reports.
-    pub(crate) fn unreported_problems(topology: Topology) -> anyhow::Result<Vec<u8>> {
+    /// which `orders` reports. `of_archive` comes last.
+    pub(crate) fn unreported_problems(
+        topology: Topology,
+        of_archive: Option<ShopProblem>,
+    ) -> anyhow::Result<Vec<u8>> {
         let shop = Self::of(topology)?;
         let now_s = UNIX_EPOCH.elapsed()?.as_secs();
-        let found = match shop.state_with_failover() {
+        let mut found = match shop.state_with_failover() {
             Ok(state) => state.unreported(shop.problems(&state), now_s),
             Err(_) => Vec::new(),
         };
+        found.extend(of_archive);
         Ok(serde_json::to_vec(&found)?)
     }
 
@@ -111,8 +119,7 @@ impl Shop {
                 .ok(),
             None => None,
         };
-        let mut nodes = Vec::new();
-        for member in &view.members {
+        let node = async |member: &Member| {
             let own = self.inventory.view_of(&member.address).await;
             let responds = own.is_ok();
             let follows = own.is_ok_and(|own| {
@@ -126,14 +133,15 @@ impl Shop {
                 .inventory
                 .get::<NodeStatus>(&member.address, admin::STATUS);
             let status = if responds { status.await.ok() } else { None };
-            nodes.push(Node {
+            Node {
                 round_trips_ms: status.map(|own| own.round_trips_ms).unwrap_or_default(),
                 member: member.clone(),
                 responds,
                 is_healthy: follows && alarm.is_none_or(|of| of.alarm != AlarmKind::Unhealthy),
                 alarm: alarm.map(|of| of.detail.clone()),
-            });
-        }
+            }
+        };
+        let nodes = join_all(view.members.iter().map(node)).await;
         let placement = match &view.leader {
             Some(leader) => self.placement(&leader.address).await?,
             None => None,

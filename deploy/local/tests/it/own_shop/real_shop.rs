@@ -50,6 +50,7 @@ fn mistakes_stop_the_start_and_doctor_says_what_to_do() {
         "encryption in SMTP_URL",
         "Check STRIPE_SECRET_KEY",
         "h old. Run `storefront backup`",
+        "no backup leaves the shop's machines",
     ] {
         user.fails("doctor", 4, advice);
     }

@@ -43,7 +43,7 @@ const WITHOUT_SHOP: [&str; 26] = [
 ];
 
 /// These would change or break the shop, or need a real one. Other tests run them with a shop.
-const OF_LAUNCHER: [&str; 21] = [
+const OF_LAUNCHER: [&str; 22] = [
     "backup",
     "chaos heal",
     "chaos inject process.kill --target leader --for 1s",
@@ -56,6 +56,7 @@ const OF_LAUNCHER: [&str; 21] = [
     "doctor",
     "down",
     "kill orders",
+    "recovery-file",
     "region add us --topology more.toml",
     "region evacuate eu --to us",
     "region forget eu",
