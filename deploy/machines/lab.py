@@ -21,7 +21,7 @@ SHARED = STATE / "shared"
 KEY = STATE / "key"
 
 # What the package recommends and suggests, because the machines reach no mirror.
-PACKAGES = ["systemd-sysv", "dbus", "openssh-server", "sudo", "ca-certificates", "procps", "openssl", "pebble", "wireguard-go", "age", "postgresql", "redis-server", "patroni", "python3-etcd", "etcd-server", "etcd-client", "haproxy", "wireguard-tools", "nftables", "iproute2"]
+PACKAGES = ["systemd-sysv", "dbus", "openssh-server", "sudo", "ca-certificates", "procps", "openssl", "pebble", "wireguard-go", "age", "postgresql", "redis-server", "patroni", "python3-etcd", "etcd-server", "etcd-client", "haproxy", "wireguard-tools", "nftables", "iproute2", "pgbackrest", "prometheus", "curl"]
 
 # A command that has not ended by then hangs.
 COMMAND_LIMIT_S = 900
@@ -57,7 +57,8 @@ def run(*words: str | Path) -> str:
 
 
 def build_image() -> None:
-    if (IMAGE / "complete").exists():
+    mark = IMAGE / "complete"
+    if mark.exists() and mark.read_text().split() == PACKAGES:
         return
     print(f"building the image of Debian {RELEASE}")
     shutil.rmtree(IMAGE, ignore_errors=True)
@@ -70,13 +71,13 @@ def build_image() -> None:
         apt-get install --yes --no-install-recommends -o Dpkg::Options::=--force-unsafe-io {" ".join(PACKAGES)}
         apt-get clean
         # Nine idle servers would take their share of two cores. The machine `ap` starts its own.
-        systemctl disable postgresql redis-server etcd haproxy patroni apt-daily.timer apt-daily-upgrade.timer
+        systemctl disable postgresql redis-server etcd haproxy patroni prometheus apt-daily.timer apt-daily-upgrade.timer
         rm -f /usr/sbin/policy-rc.d /etc/hostname /etc/hosts
         ln -s /lab/hosts /etc/hosts
         truncate --size 0 /etc/machine-id /etc/resolv.conf
     """
     run("unshare", "--mount", "--pid", "--fork", f"--mount-proc={IMAGE}/proc", "chroot", IMAGE, "sh", "-ec", script)
-    (IMAGE / "complete").touch()
+    mark.write_text(" ".join(PACKAGES))
 
 
 def control_groups() -> list[Path]:
@@ -182,6 +183,12 @@ class Machine:
         if self.root.is_mount():
             run("umount", self.root)
         pid.unlink()
+
+    def shut_down(self) -> None:
+        self.attempt("systemctl poweroff")
+        groups = [hierarchy / self.namespace for hierarchy in control_groups()]
+        eventually(lambda: expect(not any(procs.read_text() for group in groups for procs in group.rglob("cgroup.procs")), f"{self.name} still runs"))
+        self.power_off()
 
     def wipe(self) -> None:
         self.power_off()

@@ -7,16 +7,21 @@ import sys
 import time
 from pathlib import Path
 
+import bucket
 import evidence
 import lab
 import steps
+import upkeep
 import world
 from bad_luck import bad_luck
 from lab import SHARED, STATE, WORLD, Failure
+from latency import latency
 
 WORKSPACE = Path(__file__).parents[2]
 TOOLS = {"systemd-nspawn": "systemd-container", "debootstrap": "debootstrap", "ip": "iproute2", "ssh": "openssh-client", "dpkg-shlibdeps": "dpkg-dev"}
 IN_WORLD = ["nsenter", f"--net=/run/netns/{WORLD.namespace}"]
+STEPS = [*steps.STEPS, *upkeep.STEPS, *bucket.STEPS]
+KNOWN = {step.__name__: step for step in (*STEPS, bad_luck, latency)}
 
 
 def build_package() -> None:
@@ -30,18 +35,16 @@ def run_steps(names: list[str]) -> None:
     if not (WORLD.folder / "pid").exists():
         world.point_dns_to(lab.EU)
         world.start()
-    known = {step.__name__: step for step in (*steps.STEPS, bad_luck)}
-    for name in names or [step.__name__ for step in steps.STEPS]:
+    for name in names or [step.__name__ for step in STEPS]:
         began = time.monotonic()
-        print(f"── {name}: {known[name].__doc__}")
+        print(f"── {name}: {KNOWN[name].__doc__}")
         with evidence.of_step(name):
-            known[name]()
+            KNOWN[name]()
         print(f"── {name} passed after {time.monotonic() - began:.0f} s")
 
 
 def follow_guide(names: list[str]) -> int:
-    known = [step.__name__ for step in (*steps.STEPS, bad_luck)]
-    lab.expect(set(names) <= set(known), f"the steps are {', '.join(known)}")
+    lab.expect(set(names) <= set(KNOWN), f"the steps are {', '.join(KNOWN)}")
     if missing := [package for tool, package in TOOLS.items() if not shutil.which(tool)]:
         lab.run("apt-get", "update")
         lab.run("apt-get", "install", "--yes", "--no-install-recommends", *missing)
@@ -50,6 +53,8 @@ def follow_guide(names: list[str]) -> int:
     build_package()
     if not lab.is_up():
         lab.up()
+    if (not names or "archive" in names) and not (SHARED / "seaweedfs").exists():
+        lab.run("micromamba", "create", "--yes", "--always-copy", "--override-channels", "--channel=conda-forge", "--prefix", SHARED / "seaweedfs", "seaweedfs")
     code = subprocess.run([*IN_WORLD, sys.executable, "-Bu", __file__, "steps", *names], check=False).returncode
     if code == 0 and not names:
         lab.down()

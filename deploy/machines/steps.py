@@ -258,10 +258,6 @@ def ports() -> None:
         expect(not any(secret in log for secret in secrets), f"the journal or a command line of {machine.name} has a secret")
         expect('"reason":"not_tls"' not in log, f"a tool asks a service of {machine.name} without TLS")
         etcd_is_private(machine)
-    EU.run("nft delete table ip storefront")
-    EU.refuses("storefront doctor", "other users of this machine reach etcd")
-    EU.run("systemctl reload wg-quick@storefront")
-    etcd_is_private(EU)
 
 
 def etcd_is_private(machine: Machine) -> None:

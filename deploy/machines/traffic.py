@@ -6,6 +6,7 @@ import queue
 import random
 import re
 import threading
+import time
 from collections.abc import Callable, Iterator
 from concurrent.futures import ThreadPoolExecutor
 from functools import partial
@@ -39,6 +40,7 @@ class Traffic:
         self.desk = desk
         # The machine that has sold each order
         self.sold: dict[str, Machine] = {}
+        self.sold_s: dict[str, float] = {}
         # Those of them that PostgreSQL did not have yet
         self.only_accepted: set[str] = set()
         # The command that staff have sent for an order, and the orders for which they got a confirmation
@@ -52,11 +54,18 @@ class Traffic:
     def buy(self, machine: Machine) -> None:
         order = check_out(Browser(machine))
         self.sold[order["id"]] = machine
+        self.sold_s[order["id"]] = time.time()
         if order["status"] == "accepted":
             self.only_accepted.add(order["id"])
         # The others stay open.
         if random.random() < 0.7:
             self.waiting.put(order["id"])
+
+    def forget(self, lost: set[str]) -> None:
+        for order in lost:
+            del self.sold[order]
+            self.sent.pop(order, None)
+        self.done -= lost
 
     def read(self, order: str) -> dict[str, Any]:
         return staff(self.desk).ask(f"/admin/v1/orders/{order}")
@@ -78,7 +87,13 @@ class Traffic:
 
     def repeat(self, order: str) -> None:
         """An order that the shop has recorded again is paid when it has read the payment again."""
-        eventually(lambda: expect(self.read(order)["is_paid"], f"{order} is not paid"))
+
+        def is_refunded() -> bool:
+            return bool(self.read(order)["balance"].get("refunded_at_provider", {}).get("amount"))
+
+        eventually(lambda: expect(self.read(order)["is_paid"] or is_refunded(), f"{order} is not paid"))
+        if is_refunded():
+            staff(self.desk).ask(f"/admin/v1/orders/{order}/provider-refund", {"purpose": "advance"})
         self.send(order)
 
     def work(self) -> None:

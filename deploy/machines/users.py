@@ -21,6 +21,14 @@ API_KEY = "shopkey_" + "5" * 64
 TIMEOUT_S = 30
 
 
+def connect(machine: Machine, host: str) -> http.client.HTTPConnection:
+    connection = http.client.HTTPConnection(host)
+    plain = socket.create_connection((machine.address, 443), TIMEOUT_S)
+    plain.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+    connection.sock = ssl.create_default_context(cafile=BROWSER_ROOT).wrap_socket(plain, server_hostname=host)
+    return connection
+
+
 class Browser:
     def __init__(self, machine: Machine, token: str = "", host: str = "shop.example") -> None:
         self.machine = machine
@@ -32,9 +40,7 @@ class Browser:
         if self.token:
             headers["Authorization"] = f"Bearer {self.token}"
         try:
-            with contextlib.closing(http.client.HTTPConnection(self.host)) as connection:
-                plain = socket.create_connection((self.machine.address, 443), TIMEOUT_S)
-                connection.sock = ssl.create_default_context(cafile=BROWSER_ROOT).wrap_socket(plain, server_hostname=self.host)
+            with contextlib.closing(connect(self.machine, self.host)) as connection:
                 content = body if body is None or isinstance(body, bytes) else json.dumps(body)
                 connection.request("GET" if body is None else "POST", path, content, headers)
                 response = connection.getresponse()
@@ -84,7 +90,7 @@ class Shop:
 
     def fill(self, machine: Machine, psql: str) -> None:
         """`psql` opens the database `accounts`. Only a person with a passkey can create an API key otherwise."""
-        row = f"gen_random_uuid(), sha256('{API_KEY}'), 'lab', '{{products,prices,stock,orders,content,sales,sell,ship,refunds}}', now() + interval '1 day'"
+        row = f"gen_random_uuid(), sha256('{API_KEY}'), 'lab', '{{products,prices,stock,orders,content,sales,sell,ship,refunds,holds}}', now() + interval '1 day'"
         machine.run(f'{psql} --command "insert into api_key (id, hash, name, permissions, expires_at) values ({row})"')
         merchant = staff(machine)
         eventually(lambda: merchant.ask("/admin/v1/products"))

@@ -25,6 +25,8 @@ ROUND_TRIPS_S = {("eu", "us"): 0.080, ("ap", "us"): 0.150, ("ap", "eu"): 0.220}
 DEVICE = "wan"
 # Large packets save CPU time.
 MTU = 9000
+# As from a cloud into the internet: the path drops larger datagrams and their fragments, and a gateway adapts TCP to it.
+PATH_MTU = 1500
 
 # linux/if_tun.h
 TUNSETIFF = 0x400454CA
@@ -58,7 +60,7 @@ def main() -> None:
         for key, _ in selector.select(None if next_s is None else max(0, next_s - time.monotonic())):
             packet = os.read(key.fd, MTU)
             receiver = owners.get(packet[16:20]) if packet[0] >> 4 == 4 else None
-            if receiver:
+            if receiver and (len(packet) <= PATH_MTU or packet[9] != socket.IPPROTO_UDP):
                 delay_s = ROUND_TRIPS_S.get((min(key.data, receiver), max(key.data, receiver)), 0) / 2
                 queues[delay_s].append((time.monotonic() + delay_s, devices[receiver], packet))
         for queue in queues.values():

@@ -1,4 +1,4 @@
-"""What a shop needs outside of its machines: DNS, a certificate authority, a mail server and a payment provider."""
+"""What a shop needs outside of its machines: DNS, a certificate authority, a mail server, a payment provider and a bucket."""
 
 import json
 import ssl
@@ -10,6 +10,8 @@ DOMAINS = "shop.example admin.shop.example"
 WEBHOOK_SECRET = "whsec_of_the_lab_0123456789"
 ACME_ROOT = SHARED / "acme-root.pem"
 BROWSER_ROOT = STATE / "browser-root.pem"
+BUCKET_SECRET = "secret/of+the/lab"
+BUCKET = f"https://shop:{BUCKET_SECRET}@s3.example:8333/shop"
 
 # What the operator fills in. The payment provider may get plaintext only on the loopback interface, so each machine forwards that port.
 SETTINGS = {
@@ -21,11 +23,12 @@ SETTINGS = {
     "ALLOW_TEST_PAYMENTS": "true",
     "STRIPE_WEBHOOK_SECRET": WEBHOOK_SECRET,
     "PAYMENT_URL": "http://127.0.0.1:4242",
+    "BACKUP_BUCKET": "none",
 }
 
 
 def point_dns_to(machine: Machine) -> None:
-    (SHARED / "hosts").write_text(f"127.0.0.1 localhost eu us ap world\n{machine.address} {DOMAINS}\n")
+    (SHARED / "hosts").write_text(f"127.0.0.1 localhost eu us ap world\n{machine.address} {DOMAINS}\n{WORLD.address} s3.example\n")
 
 
 def will_edit(**settings: str) -> None:
@@ -38,7 +41,7 @@ def will_edit(**settings: str) -> None:
 
 def start() -> None:
     key = SHARED / "acme-root.key"
-    names = f"-subj /CN=pebble -addext subjectAltName=IP:{WORLD.address} -addext basicConstraints=CA:false"
+    names = f"-subj /CN=pebble -addext subjectAltName=IP:{WORLD.address},DNS:s3.example -addext basicConstraints=CA:false"
     run("openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", *names.split(), "-keyout", key, "-out", ACME_ROOT)
     pebble = {
         "listenAddress": f"{WORLD.address}:14000",
@@ -75,9 +78,22 @@ def start() -> None:
     """)
 
 
+def start_bucket() -> None:
+    keys = [{"accessKey": "shop", "secretKey": BUCKET_SECRET}]
+    shop = {"name": "shop", "credentials": keys, "actions": ["Read:shop", "Write:shop", "List:shop"]}
+    (SHARED / "s3.json").write_text(json.dumps({"identities": [shop]}))
+    WORLD.run(f"""
+        systemctl stop bucket || true; rm -rf bucket; mkdir bucket
+        systemd-run --unit bucket --collect /lab/seaweedfs/bin/weed server -ip={WORLD.address} -dir=/root/bucket -master.telemetry=false \\
+            -master.volumeSizeLimitMB=256 -volume.max=40 -s3 -s3.config=/lab/s3.json -s3.port.iceberg=0 \\
+            -s3.cert.file=/lab/acme-root.pem -s3.key.file=/lab/acme-root.key
+    """)
+    eventually(lambda: WORLD.run(f"curl --silent --fail --request POST http://{WORLD.address}:8888/buckets/shop/"))
+
+
 def trust_certificates(machine: Machine) -> None:
     with machine.file("/etc/ssl/certs/ca-certificates.crt").open("a") as roots:
-        roots.write(BROWSER_ROOT.read_text())
+        roots.write(BROWSER_ROOT.read_text() + ACME_ROOT.read_text())
 
 
 def new_provider_account() -> None:
