@@ -12,7 +12,7 @@ use super::{
     files::Files,
     health, layout,
     machine::Machine,
-    peers,
+    peers, postgres,
     reach::Reach,
     shared::Region,
     system::{self, Reader},
@@ -137,12 +137,14 @@ pub(super) fn is_first(machine: &Machine) -> bool {
     !before.any(|region| health::is_ready(region, ProcessKind::Redis).is_ok())
 }
 
-/// One pass of the timer that restores the network, e-mails problems to the owners, and tells them to
+/// One pass of the timer that repairs what it can, e-mails problems to the owners, and tells them to
 /// the dashboard.
 pub(crate) fn monitor() -> anyhow::Result<u8> {
     let machine = Machine::required()?;
-    if let Err(error) = tunnel::restore(&machine) {
-        step("Error", command_line::explain(&error));
+    for repair in [tunnel::restore, postgres::leave_full_disk] {
+        if let Err(error) = repair(&machine) {
+            step("Error", command_line::explain(&error));
+        }
     }
     let settings = machine.settings()?;
     let mut report = Report::quiet();

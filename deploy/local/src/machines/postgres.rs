@@ -7,7 +7,7 @@ use std::{
     time::Duration,
 };
 
-use anyhow::{Context, bail};
+use anyhow::{Context, bail, ensure};
 use deploy_api::{ProcessKind, installation::FOLDER_OF_MACHINE};
 use local_servers::{Patroni, PostgresPrograms, password_hash, postgres_client, readiness};
 
@@ -21,11 +21,17 @@ use super::{
 use crate::{
     config::{secrets::DATABASES, wiring::Port},
     launcher::{database::databases_script, show::step},
-    operate::disk,
+    operate::{
+        disk,
+        region::{self, Shop},
+    },
 };
 
 /// A login takes several round trips between continents.
 const CONNECT_TIMEOUT_S: &str = "10";
+
+/// Less than the free space below which an inventory node has an alarm.
+const MIN_FREE_BYTES: u64 = 200_000_000;
 
 /// The folder with the binaries of the shop's version.
 pub(super) fn programs(machine: &Machine) -> anyhow::Result<PathBuf> {
@@ -99,6 +105,27 @@ pub(super) fn set_archive_mode(
             system::run("patronictl", &restart)?.trim()
         )
     })
+}
+
+/// Hands the primary to the standby if this machine's disk is almost full. PostgreSQL would refuse writes
+/// and keep running, so Patroni would not fail over.
+pub(super) fn leave_full_disk(machine: &Machine) -> anyhow::Result<()> {
+    let free = disk::free_bytes(&layout::data(ProcessKind::Postgres))?;
+    if free >= MIN_FREE_BYTES || !has_role(&machine.own, "primary") {
+        return Ok(());
+    }
+    let stays = "the disk of PostgreSQL's primary is full, and no standby with room can take over";
+    let standby = machine.others().find(|peer| has_role(peer, "sync"));
+    let standby = &standby.context(stays)?.name;
+    let shop = Shop::of(machine.topology())?;
+    // The inventory node on that disk knows whether it has room. Otherwise, the two would take turns.
+    let nodes = shop.state()?.nodes;
+    let mut there = nodes.iter().filter(|node| node.member.region == *standby);
+    ensure!(
+        there.any(|node| node.is_healthy && node.alarm.is_none()),
+        stays
+    );
+    region::move_primary(&shop, standby)
 }
 
 /// Fails unless this machine has room for a copy of the primary.

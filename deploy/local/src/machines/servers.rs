@@ -116,6 +116,8 @@ pub(super) fn etcd(machine: &Machine) -> Unit {
         ("ETCD_PRE_VOTE", "true".to_owned()),
         ("ETCD_AUTO_COMPACTION_RETENTION", "1h".to_owned()),
         ("ETCD_LOGGER", "zap".to_owned()),
+        // With the default of 100 ms, each request across continents is a warning.
+        ("ETCD_EXPERIMENTAL_WARNING_APPLY_DURATION", "2s".to_owned()),
         ("ETCD_LOG_OUTPUTS", "systemd/journal".to_owned()),
     ];
     if machine.shared.etcd_api == "etcd" {
@@ -216,6 +218,7 @@ pub(super) fn patroni_configuration(machine: &Machine, programs: &Path, archives
     parameters["unix_socket_directories"] = format!("/run/{SOCKET_FOLDER}").into();
     parameters["log_destination"] = "syslog".into();
     parameters["syslog_sequence_numbers"] = "off".into();
+    parameters["syslog_split_messages"] = "off".into();
     // The sessions of a lost region hold their locks until the server notices it.
     parameters["tcp_keepalives_idle"] = 10.into();
     parameters["tcp_keepalives_interval"] = 3.into();
