@@ -11,6 +11,7 @@ use std::{
 
 use anyhow::{Context, ensure};
 use deploy_api::Topology;
+use local_servers::postgres_client;
 
 use super::{
     PROBLEM_FILE,
@@ -29,7 +30,8 @@ pub(crate) const PASS_INTERVAL: Duration = Duration::from_secs(10);
 /// For an archive that needs nothing. A look costs about seven requests.
 const LOOK_INTERVAL: Duration = Duration::from_secs(60);
 
-/// After a backup or a trial has failed. Each can transfer the whole database.
+/// After a backup or a trial has failed twice. Each can transfer the whole database. A failover explains
+/// a first failure.
 const RETRY_PAUSE: Duration = Duration::from_secs(15 * 60);
 
 /// The shop beside its primary.
@@ -60,6 +62,7 @@ pub(crate) struct Keeper {
     has_settings: bool,
     next_look: Instant,
     running: Option<JoinHandle<anyhow::Result<()>>>,
+    /// The time of the next attempt, and the error of the last one.
     failure: Option<(Instant, String)>,
 }
 
@@ -82,7 +85,8 @@ impl Keeper {
     pub(crate) fn pass(&mut self, primary: &Primary) -> anyhow::Result<()> {
         if let Some(ended) = self.running.take_if(|task| task.is_finished()) {
             let error = rethrow(ended.join()).err();
-            self.failure = error.map(|error| (Instant::now(), format!("{error:#}")));
+            let pause = self.failure.as_ref().map_or(PASS_INTERVAL, |_| RETRY_PAUSE);
+            self.failure = error.map(|error| (Instant::now() + pause, format!("{error:#}")));
             // A new shop has its certificates by now.
             self.has_settings = false;
         } else if Instant::now() < self.next_look {
@@ -114,7 +118,7 @@ impl Keeper {
             errors.extend(saved.context("cannot archive the settings").err());
         }
         let may_begin = self.running.is_none()
-            && (self.failure.as_ref()).is_none_or(|(at, _)| at.elapsed() > RETRY_PAUSE);
+            && (self.failure.as_ref()).is_none_or(|(at, _)| *at <= Instant::now());
         match contents.due() {
             Some(task) if may_begin => self.begin(task, primary),
             Some(_) => {}
@@ -262,6 +266,18 @@ fn back_up(
     kind: &str,
     keep_days: usize,
 ) -> anyhow::Result<()> {
+    // pgBackRest refuses a new primary until its first checkpoint, which takes minutes unless it is asked for.
+    let mut psql = Command::new(postgres_client("psql"));
+    psql.args([
+        "-X",
+        "--username=postgres",
+        "--command=checkpoint",
+        "--host",
+        &primary.host,
+    ]);
+    psql.env("PGPORT", primary.port.to_string())
+        .env("PGPASSWORD", &primary.password);
+    backup::run(psql.env("PGDATABASE", "postgres"), 0).context("the backup cannot begin")?;
     let mut backup = with_server(repository, primary, "backup");
     backup.arg(format!("--type={kind}"));
     backup.args([
