@@ -339,6 +339,7 @@ mod tests {
             oldest_s: Some(NOW_S - 600),
             segments: [(255, NOW_S - 160), (256, NOW_S - 100), (257, NOW_S - 40)].into(),
             files: Listing::from_iter(files.into_iter().chain([(CHECKED.to_owned(), NOW_S)])),
+            errors: String::new(),
             others: vec![("earlier".to_owned(), Some(NOW_S - 30 * DAY_S))],
         }
     }
