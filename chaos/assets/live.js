@@ -11,7 +11,7 @@ const ACTION_TIMEOUT_MS = 120000;
 // A region is not green for this long after a failed checkout.
 const FAILING_MS = 3000;
 // These problems stop nothing now.
-const OF_RESERVE = /^(etcd|no_standby|patroni_paused|inventory_node:|standby_lags:)/;
+const OF_RESERVE = /^(bucket|etcd|no_standby|patroni_paused|inventory_node:|standby_lags:)/;
 
 const byId = (id) => document.getElementById(id);
 let last;

@@ -166,7 +166,8 @@ impl<'a> Facts<'a> {
 
     /// The runbook for the gravest cause, or `None` if all is well.
     fn runbook(&self, has_lost_region: bool) -> Option<&str> {
-        let first = self.problems.first();
+        // It can last for weeks, and must not hide the cause of an outage.
+        let first = self.problems.iter().find(|of| of.code != "bucket");
         let waiting = self.status.and_then(|status| status.orders_to_record);
         Some(match first {
             _ if self.inventory == Inventory::NoQuorum => "no-leader.md",
@@ -180,7 +181,7 @@ impl<'a> Facts<'a> {
             None if !self.jobs.silent.is_empty() => "service-down.md",
             None if !self.jobs.failing.is_empty() => "job-failing.md",
             None if waiting > Some(0) => "postgres-loss.md",
-            None => return None,
+            None => &self.problems.first()?.runbook,
         })
     }
 

@@ -33,9 +33,10 @@ async fn shop_with(status: Value, has_database: bool, codes: &[&str]) -> (Shop, 
         .route(SERVICE_PATH, axum::routing::get(async || "[]"))
         .fallback(async || http::StatusCode::SERVICE_UNAVAILABLE);
     let file = NamedTempFile::new().unwrap();
-    let problems = codes
-        .iter()
-        .map(|code| ShopProblem::new(code, code, "", "standby"));
+    let problems = codes.iter().map(|&code| match code {
+        "bucket" => ShopProblem::new(code, code, "", "backup-missing"),
+        _ => ShopProblem::new(code, code, "", "standby"),
+    });
     fs::write(&file, json!(Vec::from_iter(problems)).to_string()).unwrap();
     let answers = [
         ("GET status", 200, status),
@@ -105,7 +106,7 @@ async fn the_summary_says_what_happens_and_links_the_runbook_for_it() {
         (
             status(&[], Some(2)),
             true,
-            &["no_standby"],
+            &["bucket", "no_standby"],
             "<b>ap and us are selling. The shop could not survive another loss.",
             "standby",
         ),
