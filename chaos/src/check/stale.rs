@@ -1,7 +1,7 @@
 //! Bounded staleness: the stock that an edge shows was correct within the allowed time, and the
 //! edge reports its age correctly.
 
-use std::collections::BTreeMap;
+use std::{cmp::Reverse, collections::BTreeMap};
 
 use crate::verdict::{Outcome, Verdict, Violation};
 use crate::{
@@ -37,25 +37,28 @@ pub(crate) fn with_later_leaders(faults: &[Fault], leader_terms: &[LeaderTerm]) 
     faults
 }
 
+/// The time since which faults have kept the edge from catching up, each beginning before it could
+/// recover from the one before. Without such a fault, the end of the look.
+fn disturbed_since(look: &Look, faults: &[Fault]) -> u64 {
+    let affects = |fault: &&Fault| fault.regions.is_empty() || fault.regions.contains(&look.region);
+    let mut latest_first = Vec::from_iter(faults.iter().filter(affects));
+    latest_first.sort_by_key(|fault| Reverse(fault.from_ms));
+    latest_first.into_iter().fold(look.ret, |since, fault| {
+        let ends = fault.to_ms.map_or(u64::MAX, |to_ms| {
+            (to_ms * 1_000_000).saturating_add(CATCHES_UP_NS)
+        });
+        match since.min(look.call) <= ends {
+            true => since.min(fault.from_ms * 1_000_000),
+            false => since,
+        }
+    })
+}
+
 /// `bound_ns`: the allowed age of the stock that an edge shows. While a fault affects the edge's
 /// region, and until the edge follows the stock again, the stock may be older by the duration of
 /// the fault. The edge must still report its age correctly.
 pub fn bounded_staleness(shop: &[ShopLine], bound_ns: u64, faults: &[Fault]) -> Verdict {
-    let bound_at = |look: &Look| {
-        let in_place = |fault: &&Fault| {
-            let ends = fault.to_ms.map_or(u64::MAX, |to_ms| {
-                (to_ms * 1_000_000).saturating_add(CATCHES_UP_NS)
-            });
-            let affects = fault.regions.is_empty() || fault.regions.contains(&look.region);
-            affects && fault.from_ms * 1_000_000 <= look.ret && look.call <= ends
-        };
-        let since = faults
-            .iter()
-            .filter(in_place)
-            .map(|fault| look.ret - fault.from_ms * 1_000_000)
-            .max();
-        bound_ns.saturating_add(since.unwrap_or_default())
-    };
+    let bound_at = |look: &Look| bound_ns.saturating_add(look.ret - disturbed_since(look, faults));
     let mut levels: BTreeMap<&str, Vec<&Level>> = BTreeMap::new();
     let mut looks = Vec::new();
     for line in shop {
@@ -262,6 +265,9 @@ mod tests {
         assert_eq!(outcome(&fault(14_000, Some(19_000))), Outcome::Pass);
         assert_eq!(outcome(&fault(23_000, None)), Outcome::Fail);
         assert_eq!(outcome(&fault(14_000, Some(17_000))), Outcome::Fail);
+        let then = |second_ms| [fault(14_000, Some(15_000)), fault(second_ms, None)].concat();
+        assert_eq!(outcome(&then(23_000)), Outcome::Pass);
+        assert_eq!(outcome(&then(26_000)), Outcome::Fail, "it could catch up");
         let elsewhere = Fault {
             regions: vec!["us".to_owned()],
             ..fault(14_000, None)[0].clone()
