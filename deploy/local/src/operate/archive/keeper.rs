@@ -1,7 +1,7 @@
 //! Fills the archive, beside PostgreSQL's primary, and checks it.
 
 use std::{
-    fs::File,
+    fs::{self, File},
     io::{Seek, Write},
     path::{Path, PathBuf},
     process::Command,
@@ -194,7 +194,13 @@ impl Keeper {
         let own = own_files(&primary.stanza);
         let put = |name: &str, file| self.repository.put(&format!("{own}/{name}"), file);
         let path = &self.settings.path;
-        put(SETTINGS, File::open(path)?)?;
+        let text = fs::read_to_string(path).with_context(|| path.display().to_string())?;
+        // Otherwise, whoever has the old key would find its replacement.
+        ensure!(
+            text.contains(&self.repository.0.cipher_key),
+            "they have a new BACKUP_KEY. Restart the shop, or apply them"
+        );
+        put(SETTINGS, file_with(&text)?)?;
         if let Some(folder) = path
             .parent()
             .filter(|_| path == Path::new(packaged::SETTINGS))
