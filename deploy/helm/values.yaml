@@ -224,8 +224,12 @@ drills:
   resources: {requests: {cpu: 250m, memory: 128Mi}, limits: {memory: 2Gi}}
 
 backup:
-  # In one region only. Needs room for all backups of `keepDays`
-  enabled: false
+  # In one region only. Default: on, unless there are several regions. Needs room for all backups of `keepDays`
+  enabled: null
+  # You copy the backups off the cluster yourself. Without this or `objectStore`, the dashboard lists a problem
+  isCopied: false
+  # Another region saves the backups, and lists that problem
+  inOtherRegion: false
   schedule: "17 3 * * *"
   keepDays: 14
   # Secrets whose files appear in /secrets/NAME, for `sslrootcert` in `postgres.options`

@@ -15,5 +15,5 @@ serviceExports: false
 network: {otherRegions: [10.42.0.0/16]}
 # One region is enough to import the demo products.
 seed: {enabled: false}
-# `helm install --wait` would wait for the volume of the backups.
+# A trial needs no backups.
 backup: {enabled: false}

@@ -3,3 +3,4 @@ regions:
   - {name: us, domain: shop-us.svc.clusterset.local}
   - {name: eu, domain: shop-eu.svc.clusterset.local}
   - {name: ap, domain: shop-ap.svc.clusterset.local}
+backup: {inOtherRegion: true}

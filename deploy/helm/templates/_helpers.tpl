@@ -160,6 +160,24 @@ resources: {requests: {storage: {{ .size }}}}
 {{- end }}
 {{- end }}
 
+{{/* Not empty if this region saves the backups. */}}
+{{- define "backup.enabled" -}}
+{{- $enabled := .Values.backup.enabled }}
+{{- if kindIs "bool" $enabled | ternary $enabled (le (len .Values.regions) 1) }}true{{ end }}
+{{- end }}
+
+{{- define "backup.binding-pod" -}}
+{{ include "storefront.pod" (list . 10001) }}
+restartPolicy: Never
+containers:
+  - name: bind
+    {{- include "storefront.image" . | nindent 4 }}
+    {{- include "storefront.container" . | nindent 4 }}
+    command: ["true"]
+    volumeMounts: [{name: backup, mountPath: /backup}]
+volumes: [{name: backup, persistentVolumeClaim: {claimName: backup}}]
+{{- end }}
+
 {{/* A container whose rclone reaches the object store of the backups as $STORE. */}}
 {{- define "backup.rclone" -}}
 {{- with .Values.backup.objectStore -}}

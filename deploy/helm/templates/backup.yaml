@@ -1,4 +1,4 @@
-{{- if .Values.backup.enabled }}
+{{- if include "backup.enabled" . }}
 {{- $component := list . "backup" }}
 {{- /* The image of PostgreSQL has no authorities, and libpq needs a file with them. Other modes must not have it: `require` would then check the certificate, too. */}}
 {{- $needs_authorities := and (contains "sslmode=verify" .Values.postgres.options) (not (contains "sslrootcert" .Values.postgres.options)) }}
@@ -154,6 +154,17 @@ spec:
           volumes:
             - {name: backup, persistentVolumeClaim: {claimName: backup}}
 {{- end }}
+---
+{{- /* Most storage classes bind a volume when its first pod starts, and `helm install --wait` waits for that. A Job cannot change, so its name follows its pod. */}}
+{{- $pod := include "backup.binding-pod" . }}
+apiVersion: batch/v1
+kind: Job
+metadata:
+  name: bind-backup-{{ sha256sum $pod | trunc 8 }}
+  labels: {{- include "storefront.labels" (list . "bind-backup") | nindent 4 }}
+spec:
+  template:
+    spec: {{- $pod | nindent 6 }}
 ---
 apiVersion: v1
 kind: PersistentVolumeClaim

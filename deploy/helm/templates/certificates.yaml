@@ -14,7 +14,7 @@ spec:
 {{- range $name, $service := .Values.services }}
 {{- if and $service.replicas (ne $name "mailbox") }}{{ $_ := set $names $name (printf "client/%s" $name) }}{{ end }}
 {{- end }}
-{{- if .Values.backup.enabled }}{{ $_ := set $names "backup" "client/backup" }}{{ end }}
+{{- if include "backup.enabled" . }}{{ $_ := set $names "backup" "client/backup" }}{{ end }}
 {{- if .Values.drills.enabled }}{{ $_ := set $names "drill" "client/drill" }}{{ end }}
 {{- if .Values.postgres.patroni.regions }}{{ $_ := merge $names (dict "toolbox" "client/operator" "postgres" "") }}{{ end }}
 {{- range $pod, $id := index .Values.inventory.nodes .Values.region }}
