@@ -1,4 +1,24 @@
--- Generated from migrations/ (checksum 82f8e879). Do not edit it.
+-- Generated from migrations/ (checksum 72b72176). Do not edit it.
+
+CREATE TABLE public.restore_mark (
+    is_only boolean DEFAULT true NOT NULL,
+    written_by xid8 DEFAULT pg_current_xact_id() NOT NULL,
+    written_to oid NOT NULL,
+    CONSTRAINT restore_mark_is_only_check CHECK (is_only)
+);
+
+CREATE FUNCTION public.is_restored() RETURNS boolean
+    LANGUAGE sql STABLE
+    RETURN (EXISTS (SELECT FROM public.restore_mark WHERE (((restore_mark.xmin <> (restore_mark.written_by)::xid) OR (restore_mark.tableoid <> restore_mark.written_to)) AND ((((pg_snapshot_xmax(pg_current_snapshot()))::text)::bigint >> 32) <= (((restore_mark.written_by)::text)::bigint >> 32)))));
+
+CREATE TABLE public.restore_hold (
+    kind text NOT NULL,
+    since timestamp with time zone NOT NULL
+);
+
+CREATE FUNCTION public.closed_until(of_kind text) RETURNS timestamp with time zone
+    LANGUAGE sql STABLE
+    RETURN CASE WHEN public.is_restored() THEN 'infinity'::timestamp with time zone ELSE COALESCE((SELECT restore_hold.since FROM public.restore_hold WHERE (restore_hold.kind = closed_until.of_kind)), '-infinity'::timestamp with time zone) END;
 
 CREATE TABLE public.contact_hash_key (
     is_only boolean DEFAULT true NOT NULL,
@@ -9,6 +29,17 @@ CREATE TABLE public.contact_hash_key (
 CREATE FUNCTION public.contact_hash(contact text) RETURNS bytea
     LANGUAGE sql STABLE
     RETURN sha256(((SELECT contact_hash_key.key FROM public.contact_hash_key) || convert_to(contact, 'UTF8'::name)));
+
+CREATE FUNCTION public.hold_after_restore() RETURNS void
+    LANGUAGE sql
+    AS $$
+    insert into restore_hold select distinct kind, now() from restored_grant
+    on conflict (kind) do update set since = excluded.since;
+    -- Any of these may have ended in the lost time, and their owners get new ones easily.
+    delete from staff_session;
+    delete from staff_invitation;
+    delete from session
+$$;
 
 CREATE FUNCTION public.queue_consent(account uuid, given_in text, given boolean) RETURNS void
     LANGUAGE sql
@@ -203,6 +234,39 @@ CREATE TABLE public.passkey_challenge (
     expires_at timestamp with time zone DEFAULT (now() + '00:05:00'::interval) NOT NULL
 );
 
+CREATE TABLE public.staff (
+    id uuid NOT NULL,
+    name text NOT NULL,
+    email text NOT NULL,
+    role text NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    seller text
+);
+
+CREATE TABLE public.staff_passkey (
+    credential_id bytea NOT NULL,
+    staff_id uuid NOT NULL,
+    key jsonb NOT NULL,
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    id uuid DEFAULT gen_random_uuid() NOT NULL,
+    device text DEFAULT ''::text NOT NULL
+);
+
+CREATE VIEW public.restored_grant AS
+ SELECT 'staff'::text AS kind,
+    format('%s <%s>, %s'::text, staff.name, staff.email, staff.role) AS name
+   FROM public.staff
+  WHERE (staff.id IN ( SELECT staff_passkey.staff_id
+           FROM public.staff_passkey))
+UNION ALL
+ SELECT 'api-keys'::text AS kind,
+    api_key.name
+   FROM public.api_key
+  WHERE (api_key.expires_at > now())
+UNION ALL
+ SELECT 'erasures'::text AS kind,
+    NULL::text AS name;
+
 CREATE TABLE public.role (
     name text NOT NULL,
     permissions text[] NOT NULL,
@@ -233,29 +297,11 @@ CREATE TABLE public.sign_in_code (
     expires_at timestamp with time zone NOT NULL
 );
 
-CREATE TABLE public.staff (
-    id uuid NOT NULL,
-    name text NOT NULL,
-    email text NOT NULL,
-    role text NOT NULL,
-    created_at timestamp with time zone DEFAULT now() NOT NULL,
-    seller text
-);
-
 CREATE TABLE public.staff_invitation (
     hash bytea NOT NULL,
     staff_id uuid NOT NULL,
     expires_at timestamp with time zone NOT NULL,
     is_recovery boolean DEFAULT false NOT NULL
-);
-
-CREATE TABLE public.staff_passkey (
-    credential_id bytea NOT NULL,
-    staff_id uuid NOT NULL,
-    key jsonb NOT NULL,
-    created_at timestamp with time zone DEFAULT now() NOT NULL,
-    id uuid DEFAULT gen_random_uuid() NOT NULL,
-    device text DEFAULT ''::text NOT NULL
 );
 
 CREATE TABLE public.staff_session (
@@ -330,6 +376,12 @@ ALTER TABLE ONLY public.passkey
 
 ALTER TABLE ONLY public.passkey
     ADD CONSTRAINT passkey_pkey PRIMARY KEY (id);
+
+ALTER TABLE ONLY public.restore_hold
+    ADD CONSTRAINT restore_hold_pkey PRIMARY KEY (kind);
+
+ALTER TABLE ONLY public.restore_mark
+    ADD CONSTRAINT restore_mark_pkey PRIMARY KEY (is_only);
 
 ALTER TABLE ONLY public.role
     ADD CONSTRAINT role_pkey PRIMARY KEY (name);

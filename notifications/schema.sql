@@ -1,4 +1,4 @@
--- Generated from migrations/ (checksum c8494b88). Do not edit it.
+-- Generated from migrations/ (checksum 4dd857c8). Do not edit it.
 
 CREATE TABLE public.link_key (
     is_only boolean DEFAULT true NOT NULL,
@@ -34,11 +34,38 @@ begin
     end loop;
 end $$;
 
+CREATE TABLE public.restore_mark (
+    is_only boolean DEFAULT true NOT NULL,
+    written_by xid8 DEFAULT pg_current_xact_id() NOT NULL,
+    written_to oid NOT NULL,
+    CONSTRAINT restore_mark_is_only_check CHECK (is_only)
+);
+
+CREATE FUNCTION public.is_restored() RETURNS boolean
+    LANGUAGE sql STABLE
+    RETURN (EXISTS (SELECT FROM public.restore_mark WHERE (((restore_mark.xmin <> (restore_mark.written_by)::xid) OR (restore_mark.tableoid <> restore_mark.written_to)) AND ((((pg_snapshot_xmax(pg_current_snapshot()))::text)::bigint >> 32) <= (((restore_mark.written_by)::text)::bigint >> 32)))));
+
+CREATE TABLE public.restore_hold (
+    kind text NOT NULL,
+    since timestamp with time zone NOT NULL
+);
+
+CREATE FUNCTION public.closed_until(of_kind text) RETURNS timestamp with time zone
+    LANGUAGE sql STABLE
+    RETURN CASE WHEN public.is_restored() THEN 'infinity'::timestamp with time zone ELSE COALESCE((SELECT restore_hold.since FROM public.restore_hold WHERE (restore_hold.kind = closed_until.of_kind)), '-infinity'::timestamp with time zone) END;
+
 CREATE FUNCTION public.event_number(event_id text) RETURNS bigint
     LANGUAGE sql IMMUTABLE
     AS $_$
     select case when split_part(event_id, ':', 2) ~ '^[0-9]{1,18}$' then split_part(event_id, ':', 2)::bigint end
 $_$;
+
+CREATE FUNCTION public.hold_after_restore() RETURNS void
+    LANGUAGE sql
+    AS $$
+    insert into restore_hold select distinct kind, now() from restored_grant
+    on conflict (kind) do update set since = excluded.since
+$$;
 
 CREATE FUNCTION public.keep_opt_out() RETURNS trigger
     LANGUAGE plpgsql
@@ -148,14 +175,6 @@ CREATE TABLE public.stock_alert (
     looked_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
-CREATE TABLE public.stream_position (
-    region text NOT NULL,
-    millis bigint NOT NULL,
-    number bigint NOT NULL,
-    transaction_id bigint DEFAULT 0 NOT NULL,
-    row_id bigint DEFAULT 0 NOT NULL
-);
-
 CREATE TABLE public.webhook (
     id uuid DEFAULT gen_random_uuid() NOT NULL,
     url text NOT NULL,
@@ -167,6 +186,29 @@ CREATE TABLE public.webhook (
     secret_changed_at timestamp with time zone,
     version bigint DEFAULT 1 NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL
+);
+
+CREATE VIEW public.restored_grant AS
+ SELECT 'subscribers'::text AS kind,
+    NULL::text AS name
+   FROM ( SELECT newsletter.address
+           FROM public.newsletter
+          WHERE ((newsletter.confirmed_at IS NOT NULL) AND (newsletter.ended_at IS NULL))
+        UNION
+         SELECT stock_alert.recipient
+           FROM public.stock_alert) subscriber
+UNION ALL
+ SELECT 'webhooks'::text AS kind,
+    "substring"(webhook.url, '://(?:[^/@]*@)?([^/?#]*)'::text) AS name
+   FROM public.webhook
+  WHERE (NOT webhook.is_paused);
+
+CREATE TABLE public.stream_position (
+    region text NOT NULL,
+    millis bigint NOT NULL,
+    number bigint NOT NULL,
+    transaction_id bigint DEFAULT 0 NOT NULL,
+    row_id bigint DEFAULT 0 NOT NULL
 );
 
 CREATE TABLE public.webhook_attempt (
@@ -260,6 +302,12 @@ ALTER TABLE ONLY public.newsletter
 
 ALTER TABLE ONLY public.push_key
     ADD CONSTRAINT push_key_pkey PRIMARY KEY (is_only);
+
+ALTER TABLE ONLY public.restore_hold
+    ADD CONSTRAINT restore_hold_pkey PRIMARY KEY (kind);
+
+ALTER TABLE ONLY public.restore_mark
+    ADD CONSTRAINT restore_mark_pkey PRIMARY KEY (is_only);
 
 ALTER TABLE ONLY public.stock_alert
     ADD CONSTRAINT stock_alert_pkey PRIMARY KEY (recipient, sku);

@@ -1,4 +1,4 @@
--- Generated from migrations/ (checksum 33dda3be). Do not edit it.
+-- Generated from migrations/ (checksum 6babd452). Do not edit it.
 
 CREATE TABLE public.document (
     kind text NOT NULL,
@@ -1032,6 +1032,7 @@ CREATE TABLE public.gift_card (
     credit_version integer,
     is_from_staff boolean DEFAULT false NOT NULL,
     sold_in uuid,
+    issued_for text,
     CONSTRAINT gift_card_amount_check CHECK ((amount > 0))
 );
 
@@ -1594,6 +1595,17 @@ CREATE TABLE public.shop_format (
     since timestamp with time zone DEFAULT now() NOT NULL
 );
 
+CREATE TABLE public.shop_key (
+    version integer NOT NULL,
+    sealed bytea NOT NULL,
+    used_from timestamp with time zone NOT NULL
+);
+
+CREATE TABLE public.shop_mark (
+    host text NOT NULL,
+    mark text NOT NULL
+);
+
 CREATE TABLE public.shop_order (
     id uuid NOT NULL,
     shopper_id uuid NOT NULL,
@@ -2023,6 +2035,12 @@ ALTER TABLE ONLY public.shipping_name
 ALTER TABLE ONLY public.shop_format
     ADD CONSTRAINT shop_format_pkey PRIMARY KEY (version);
 
+ALTER TABLE ONLY public.shop_key
+    ADD CONSTRAINT shop_key_pkey PRIMARY KEY (version);
+
+ALTER TABLE ONLY public.shop_mark
+    ADD CONSTRAINT shop_mark_pkey PRIMARY KEY (host);
+
 ALTER TABLE ONLY public.shop_order
     ADD CONSTRAINT shop_order_pkey PRIMARY KEY (id);
 
@@ -2107,6 +2125,8 @@ CREATE INDEX draft_order_by_root ON public.draft_order USING btree (root) WHERE 
 CREATE INDEX draft_order_open ON public.draft_order USING btree (created_at, id) WHERE (content IS NOT NULL);
 
 CREATE INDEX gift_card_by_credit_order ON public.gift_card USING btree (credit_order, credit_number) WHERE (credit_order IS NOT NULL);
+
+CREATE UNIQUE INDEX gift_card_by_request ON public.gift_card USING btree (issued_for) WHERE (issued_for IS NOT NULL);
 
 CREATE INDEX gift_card_by_sale ON public.gift_card USING btree (sold_in) WHERE (sold_in IS NOT NULL);
 

@@ -3,9 +3,9 @@
 use std::{collections::BTreeSet, path::PathBuf};
 
 use clap::builder::PossibleValuesParser;
-use storefront_service::{ServiceArgs, database::DatabaseArgs};
+use storefront_service::{ServiceArgs, database::DatabaseArgs, restore::RestoredArgs};
 use storefront_token::Permission;
-use storefront_types::{Country, Region};
+use storefront_types::{Country, Region, RestoreCheck};
 
 /// Accounts of shoppers: sign-in, sessions and profiles.
 #[derive(Clone, Debug, clap::Parser)]
@@ -32,6 +32,24 @@ pub enum Command {
     /// Until then, copy both files to all machines, and restart `accounts`. The old key remains
     /// valid until you delete its entry from the public list.
     CreateKey(CreateKeyArgs),
+    /// Close staff and API keys, because the database went back in time
+    ///
+    /// The service sees that by itself for a dump of this version, but not for an older one, or for a
+    /// restore from files or from WAL.
+    Restored(RestoredArgs),
+    /// Say what a restore has closed, and open what you have checked
+    ///
+    /// Exit codes: 0 nothing is closed, 1 the command failed, 2 wrong usage, 4 something is closed.
+    Resume(ResumeArgs),
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub struct ResumeArgs {
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// What you have checked, separated by commas: staff, api-keys, erasures, or all
+    #[arg(long, value_delimiter = ',', value_parser = |name: &str| RestoreCheck::from_flag(name, Some("accounts")))]
+    pub checked: Vec<RestoreCheck>,
 }
 
 #[derive(Clone, Debug, clap::Args)]

@@ -25,7 +25,8 @@ mod staff;
 mod state;
 
 pub use config::{
-    CodeArgs, Command, Config, CreateApiKeyArgs, CreateKeyArgs, CreateOwnerArgs, KeyKind, ServeArgs,
+    CodeArgs, Command, Config, CreateApiKeyArgs, CreateKeyArgs, CreateOwnerArgs, KeyKind,
+    ResumeArgs, ServeArgs,
 };
 pub use http::openapi;
 pub use keys::create_key;

@@ -2,6 +2,6 @@
 
 use storefront_allocator as _;
 
-fn main() -> anyhow::Result<()> {
+fn main() -> anyhow::Result<std::process::ExitCode> {
     accounts::program::main()
 }

@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use notifications_api::NotificationsClient;
 use storefront_failover::{PROBE_OFTEN, Peers, Primary};
-use storefront_service::{Listeners, PortAccess, Readiness, database::until_prepared, jobs::Jobs};
+use storefront_service::{
+    Listeners, PortAccess, Readiness, database::until_prepared, jobs::Jobs, restore,
+};
 use storefront_token::{SigningKeys, Verifier};
 use tokio_util::sync::CancellationToken;
 
@@ -74,6 +76,7 @@ pub async fn serve(
     let mut jobs = Jobs::new(&readiness);
     follow_primary(&mut jobs, primary, accounts.region.to_string());
     jobs.wait_for(async move { until_prepared(&ready, || database::migrate(&sql)).await });
+    restore::start_job(&mut jobs, "accounts", &pool);
     crate::staff::start_imports(&mut jobs, &accounts);
     jobs.start_beside_primary(
         "sweep",

@@ -7,7 +7,7 @@
   const send = async (step, body) => {
     const headers = { "Content-Type": "application/json" };
     const answer = await fetch(`/session/${step}`, { method: "POST", headers, body: JSON.stringify(body) });
-    if (!answer.ok) throw new Error(answer.status);
+    if (!answer.ok) throw new Error((await answer.json()).code);
     return answer.status === 204 ? null : answer.json();
   };
   const json = (credential) => {
@@ -30,5 +30,10 @@
     await send(`${kind}/finish`, { ...body, id, credential: json(credential) });
     location.assign("/");
   };
-  button.addEventListener("click", () => act().catch(() => (document.getElementById("failed").hidden = false)));
+  const explain = (error) => {
+    const isClosed = error.message === "staff_closed_after_restore";
+    document.getElementById("failed").hidden = isClosed;
+    document.getElementById("closed").hidden = !isClosed;
+  };
+  button.addEventListener("click", () => act().catch(explain));
 })();

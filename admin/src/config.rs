@@ -42,6 +42,9 @@ pub struct Config {
     /// of etcd and Patroni. The operations page adds them
     #[arg(long, env = "PROBLEMS_FILE")]
     pub problems_file: Option<PathBuf>,
+    /// List as a problem that no backup leaves the shop's machines. Compose and the chart set this
+    #[arg(long, env = "BACKUPS_STAY_LOCAL")]
+    pub backups_stay_local: bool,
     /// Address of the dashboard for browsers. With https, browsers send the session cookie only
     /// over TLS
     #[arg(long, env = "ADMIN_URL", default_value = "http://localhost")]

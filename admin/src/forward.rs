@@ -299,8 +299,16 @@ impl Services {
         }
         if !answer.status.is_success() {
             self.forget(secret);
+            // `accounts` knows whether a key has expired, or is closed since a restore.
+            let refusal = serde_json::from_slice::<Problem>(&answer.body).ok();
+            let detail = match refusal.and_then(|refusal| refusal.detail) {
+                Some(reason) if api_key(headers).is_some() => {
+                    messages::sign_in_required().with_text(reason)
+                }
+                _ => messages::sign_in_required(),
+            };
             return Err(Problem::new(ProblemType::Unauthenticated)
-                .detail(messages::sign_in_required())
+                .detail(detail)
                 .into());
         }
         let token: StaffToken = serde_json::from_slice(&answer.body)

@@ -53,6 +53,7 @@ pub(crate) struct Sources {
     /// `chaos` creates a folder in it for each run.
     drills: Option<PathBuf>,
     problems_file: Option<PathBuf>,
+    backups_stay_local: bool,
 }
 
 /// What the page knows without `GET status`.
@@ -120,6 +121,7 @@ impl Sources {
             primary,
             drills: config.drills.clone(),
             problems_file: config.problems_file.clone(),
+            backups_stay_local: config.backups_stay_local,
         }
     }
 
@@ -143,6 +145,11 @@ impl Sources {
         let now_s = OffsetDateTime::now_utc().unix_timestamp().cast_unsigned();
         let mut found = problems(&reports, &[], now_s);
         let mut published = self.published_problems().await.unwrap_or_default();
+        if self.backups_stay_local {
+            published.push(ShopProblem::of_bucket(
+                "no backup leaves the shop's machines",
+            ));
+        }
         published.retain(|one| found.iter().all(|known| known.code != one.code));
         found.extend(published);
         let variables = json!({

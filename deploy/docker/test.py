@@ -403,7 +403,9 @@ def main():
             delete()
             print(backup("restore", f"{folder}/backup"))
         time.sleep(60)
-        print(podman("exec", "orders", "orders", "resume", "--skip-numbers", "1000"))
+        print(podman("exec", "orders", "orders", "resume", "--skip-numbers", "1000", "--checked", "all"))
+        for service in ["accounts", "notifications"]:
+            print(podman("exec", service, service, "resume", "--checked", "all"))
         audit()
     finally:
         signal.alarm(0)

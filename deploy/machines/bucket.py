@@ -8,7 +8,7 @@ from functools import partial
 
 import traffic
 import world
-from guide_commands import edit, install, is_healthy, join, machines, primary, quote
+from guide_commands import edit, install, is_healthy, join, machines, primary, quote, reopen
 from lab import AP, EU, REGIONS, SHARED, US, WORLD, Machine, eventually, expect, run
 from runbooks import begin_with_primary_in_eu, release, until_held
 from users import Shop, staff
@@ -56,7 +56,7 @@ def restore(command: str) -> None:
     EU.run(quote("bucket", "init --from"))
     EU.run(command)
     EU.run(f"{join('us')}; {join('ap')}")
-    EU.run(quote("bucket", "storefront resume"))
+    reopen(EU)
     until_held(EU)
     Shop.load().sells(*REGIONS)
     expect(WORLD.run("journalctl --output cat | grep --count 'Issued certificate'") == orders, "the restore has ordered a certificate")

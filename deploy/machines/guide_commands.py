@@ -70,3 +70,10 @@ def bring_backup(machine: Machine) -> None:
     world.add_files(machine)
     machine.run("cp -r /lab/backup BACKUP; chown -R root: BACKUP; chmod -R go= BACKUP; cp /lab/shop.env .")
     machine.run(quote("open-your-shop", "-g storefront shop.env"))
+
+
+def reopen(machine: Machine) -> None:
+    """after-a-restore.md: nothing opens until the operator has named it."""
+    eventually(lambda: machine.refuses("sudo storefront resume --skip-numbers 1000", "--checked stock"), 400)
+    machine.refuses("sudo " + quote("after-a-restore", "--checked staff"), "--checked erasures")
+    machine.run("sudo " + quote("after-a-restore", "--skip-numbers 1000"))

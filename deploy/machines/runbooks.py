@@ -5,7 +5,7 @@ from functools import partial
 
 import traffic
 import world
-from guide_commands import install, is_healthy, primary, quote
+from guide_commands import install, is_healthy, primary, quote, reopen
 from lab import AP, EU, REGIONS, US, Machine, eventually, expect
 from users import Browser, staff
 
@@ -13,6 +13,7 @@ REPEAT_TAG = "repeat-after-restore"
 HOLD_TAG = "held-after-restore"
 # More than the invoices of any step
 SKIPPED_NUMBERS = 1000
+LIST_HELD = "storefront resume --list-orders"
 ORDER_ID = r"(?m)^[0-9a-f-]{36}$"
 
 
@@ -60,7 +61,7 @@ def no_problem_stays() -> None:
 
 def release(users: traffic.Traffic, machine: Machine) -> int:
     """Steps 2 to 4 of postgres-rewind.md. Returns the number of confirmed commands that were lost."""
-    held = re.findall(ORDER_ID, machine.attempt(quote("postgres-rewind", "storefront resume"))[1])
+    held = re.findall(ORDER_ID, machine.attempt(LIST_HELD)[1])
     worked = users.read_all(sorted(users.done))
     lost = [order for order, detail in worked.items() if traffic.times_done(users.sent[order], detail["order"]) == 0]
     expect(set(lost) <= set(held), f"these orders have lost a command, and are not held: {set(lost) - set(held)}")
@@ -85,7 +86,7 @@ def until_held(machine: Machine) -> None:
 
 
 def verify_rewind(machine: Machine) -> None:
-    listed = machine.run(quote("postgres-rewind", "storefront resume"))
+    listed = machine.run(LIST_HELD)
     expect(not re.findall(ORDER_ID, listed), f"orders are still held:\n{listed}")
 
 
@@ -133,6 +134,7 @@ def quorum_loss() -> None:
         EU.run(quote("machines-lost", "disable --now"))
         EU.run("mv /var/lib/storefront-machine /var/lib/storefront-machine.lost")
         EU.run(quote("machines", "storefront restore").replace("BACKUP --age-identity age.key", "COPY"))
+        reopen(EU)
         until_held(EU)
         release(users, EU)
         verify_rewind(EU)

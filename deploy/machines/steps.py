@@ -23,6 +23,7 @@ from guide_commands import (
     machines,
     primary,
     quote,
+    reopen,
 )
 from lab import (
     AP,
@@ -78,8 +79,7 @@ def one_machine_restore() -> None:
     install(US)
     bring_backup(US)
     US.run(quote("open-your-shop", "storefront restore"))
-    eventually(lambda: US.refuses("sudo storefront resume", "no store knows what happened"), 400)
-    US.run(quote("open-your-shop", "storefront resume"))
+    reopen(US)
     Shop.load().is_whole(US, has_sessions=False)
     is_healthy(US)
     US.wipe()
@@ -340,6 +340,7 @@ def all_lost() -> None:
     EU.refuses(join("ap"), "the units of an earlier shop")
     AP.run("systemctl stop storefront.target")
     EU.run(quote("machines", "storefront restore").split("\n", 1)[1])
+    reopen(EU)
     AP.run(f"test ! -L {target}.wants/storefront-postgres.service")
     shop = Shop.load()
     shop.is_whole(*REGIONS, has_sessions=False)

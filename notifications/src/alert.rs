@@ -54,7 +54,7 @@ impl Queue {
         };
         // A shop with German texts has them for `de-AT` too.
         let create = sqlx::query(
-            "with waiting as (delete from stock_alert where sku = $1 returning recipient, language),
+            "with waiting as (delete from stock_alert where sku = $1 and created_at > (select closed_until('subscribers')) returning recipient, language),
                  named as (select *, coalesce($4::jsonb ->> language, $4::jsonb ->> split_part(language, '-', 1)) as title from waiting)
              insert into message (event_id, kind, channel, recipient, language, data, expires_at)
              select gen_random_uuid()::text, $2, case when recipient like '%@%' then 'email' else 'sms' end, recipient, language,
@@ -76,7 +76,8 @@ impl Queue {
     async fn wanted(&self) -> Result<Vec<String>, sqlx::Error> {
         let wanted = sqlx::query_scalar(
             "update stock_alert set looked_at = now()
-             where sku in (select sku from stock_alert group by sku order by min(looked_at) limit $1) returning sku",
+             where sku in (select sku from stock_alert where created_at > (select closed_until('subscribers'))
+                           group by sku order by min(looked_at) limit $1) returning sku",
         );
         let mut skus: Vec<String> = wanted
             .bind(MAX_STOCK_SKUS as i64)

@@ -4,8 +4,8 @@ use std::{path::PathBuf, time::Duration};
 
 use anyhow::Context;
 use lettre::message::Mailbox;
-use storefront_service::{ServiceArgs, database::DatabaseArgs};
-use storefront_types::Region;
+use storefront_service::{ServiceArgs, database::DatabaseArgs, restore::RestoredArgs};
+use storefront_types::{Region, RestoreCheck};
 
 /// Sends the shop's e-mails and SMS.
 #[derive(Clone, Debug, clap::Parser)]
@@ -19,6 +19,24 @@ pub struct Config {
 pub enum Command {
     /// Serve one region
     Serve(Box<ServeArgs>),
+    /// Close subscribers and webhooks, because the database went back in time
+    ///
+    /// The service sees that by itself for a dump of this version, but not for an older one, or for a
+    /// restore from files or from WAL.
+    Restored(RestoredArgs),
+    /// Say what a restore has closed, and open what you have checked
+    ///
+    /// Exit codes: 0 nothing is closed, 1 the command failed, 2 wrong usage, 4 something is closed.
+    Resume(ResumeArgs),
+}
+
+#[derive(Clone, Debug, clap::Args)]
+pub struct ResumeArgs {
+    #[command(flatten)]
+    pub database: DatabaseArgs,
+    /// What you have checked, separated by commas: subscribers, webhooks, or all
+    #[arg(long, value_delimiter = ',', value_parser = |name: &str| RestoreCheck::from_flag(name, Some("notifications")))]
+    pub checked: Vec<RestoreCheck>,
 }
 
 #[derive(Clone, Debug, clap::Args)]

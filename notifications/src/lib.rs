@@ -44,7 +44,7 @@ mod webhook_store;
 mod withdrawal_notice;
 mod worker;
 
-pub use config::{Command, Config, ServeArgs};
+pub use config::{Command, Config, ResumeArgs, ServeArgs};
 pub use http::openapi;
 pub use serve::serve;
 pub use staff::admin_openapi;

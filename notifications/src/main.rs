@@ -1,5 +1,5 @@
 //! `notifications`: sends the shop's e-mails and SMS.
 
-fn main() -> anyhow::Result<()> {
+fn main() -> anyhow::Result<std::process::ExitCode> {
     notifications::program::main()
 }

@@ -232,6 +232,12 @@ async fn subscribers(
     if !(1..=PAGE).contains(&limit) {
         return Err(invalid_field("limit", messages::out_of_range(PAGE)));
     }
+    // A mail tool would take a part of the list for all of it.
+    let is_closed = sqlx::query_scalar("select closed_until('subscribers') > '-infinity'");
+    if is_closed.fetch_one(&sql).await.map_err(database_error)? {
+        let detail = messages::subscribers_closed_after_restore();
+        return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
+    }
     let read = sqlx::query_as::<_, (String, String, OffsetDateTime, Option<String>)>(
         "select address, language, confirmed_at, source from newsletter
          where confirmed_at is not null and ended_at is null and address > $1 and strpos(address, $3) > 0

@@ -10,6 +10,7 @@ use storefront_service::{
     database::until_prepared,
     events::EventStream,
     jobs::{Job, Jobs, run_queue},
+    restore,
 };
 use storefront_token::Verifier;
 use tokio::sync::Mutex;
@@ -160,6 +161,7 @@ fn start_jobs(
     follow_primary(&mut jobs, delivery.orders.primary(), events.region.clone());
     let distance = Distance(jobs.is_far().subscribe());
     jobs.wait_for(async move { until_prepared(&readiness, || prepare(&prepared)).await });
+    restore::start_job(&mut jobs, "notifications", &delivery.queue.sql);
     jobs.start(
         "events",
         "messages about new orders are late",

@@ -83,7 +83,7 @@ pub(crate) async fn claim(
                               from webhook_delivery earlier
                               where split_part(earlier.event_id, ':', 1) = split_part(event.event_id, ':', 1) and num_nulls(earlier.done_at) = 1)
                      order by next_at limit coalesce(free.slots, $3) for update skip locked) due
-                 where not is_paused))
+                 where not is_paused and webhook.created_at > (select closed_until('webhooks'))))
              returning number, webhook_id, event_id, body)
          select number, webhook_id, event_id, body, url, secret,
                 case when secret_changed_at > now() - interval '1 day' then old_secret end as old_secret

@@ -8,11 +8,14 @@ use orders_payments::{CheckArgs, PaymentArgs, SandboxArgs};
 use orders_records::Output;
 use storefront_service::{ServiceArgs, database::DatabaseArgs};
 use storefront_tls::InventoryTlsArgs;
-use storefront_types::Region;
+use storefront_types::{Region, RestoreCheck};
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
 use crate::{
-    archive::ArchiveArgs, check_inventory::CheckInventoryArgs, finish_upgrade::FinishUpgradeArgs,
+    archive::ArchiveArgs,
+    check_inventory::CheckInventoryArgs,
+    finish_upgrade::FinishUpgradeArgs,
+    keys::{ReplaceKeyArgs, SecretArgs},
     shop_provider::PaymentProviderArgs,
 };
 
@@ -46,11 +49,11 @@ pub enum Command {
     /// answer, 2 wrong usage, 4 some confirmed reservations remain, because no checkout made them
     /// or PostgreSQL refuses them. `chaos audit` lists them.
     Reconcile(ReconcileArgs),
-    /// Give out invoice numbers again after PostgreSQL went back in time
+    /// Sell and give out invoice numbers again after PostgreSQL went back in time
     ///
-    /// Without --skip-numbers, it says what was lost and lists the orders on hold, and changes nothing.
+    /// It sums up what was lost, and changes nothing until it has all the decisions that it asks for.
     ///
-    /// Exit codes: 0 no numbers are on hold, 1 the command failed, 2 wrong usage, 4 they are on hold.
+    /// Exit codes: 0 nothing is on hold, 1 the command failed, 2 wrong usage, 4 something is on hold.
     Resume(ResumeArgs),
     /// Move old orders and changes of stock from PostgreSQL into compressed files, one JSON object
     /// a line
@@ -88,6 +91,13 @@ pub enum Command {
     ///
     /// Exit codes: 0 the upgrade is finished, 1 the command failed, 2 wrong usage, 4 it is not.
     FinishUpgrade(FinishUpgradeArgs),
+    /// Replace the key of order links and gift card codes
+    ///
+    /// Earlier links stop working. Sold codes, their balances and the shop's mark at the payment provider
+    /// stay. It works while the shop sells.
+    ///
+    /// Exit codes: 0 done, 1 the command failed, 2 wrong usage.
+    ReplaceKey(ReplaceKeyArgs),
 }
 
 #[derive(Clone, Debug, clap::Args)]
@@ -135,6 +145,11 @@ pub struct ServeArgs {
     /// A new shop takes no orders until it has a country. The settings of a real shop set this
     #[arg(long, env = "REQUIRE_COUNTRY")]
     pub require_country: bool,
+    #[command(flatten)]
+    pub secret: SecretArgs,
+    /// List a missing --shop-secret as a problem. The settings of a real shop set this
+    #[arg(long, env = "REQUIRE_SHOP_SECRET")]
+    pub require_shop_secret: bool,
     /// Seconds for which a shopper can buy at a price that the cart showed
     #[arg(long, env = "PRICE_VALID_S", default_value_t = 900)]
     pub price_valid_s: u64,
@@ -160,6 +175,8 @@ pub struct ReconcileArgs {
     pub inventory: Vec<String>,
     #[command(flatten)]
     pub inventory_tls: InventoryTlsArgs,
+    #[command(flatten)]
+    pub secret: SecretArgs,
     /// Sell the units of orders since this time again, such as 2026-12-31T03:17:00Z. Default for a
     /// restored inventory: the time of its snapshot
     #[arg(long, value_parser = time_of_backup)]
@@ -190,6 +207,12 @@ pub struct ResumeArgs {
     /// Block all gift cards, whose balances may have been spent in such an interval
     #[arg(long, requires = "skip_numbers")]
     pub block_gift_cards: bool,
+    /// What you have checked after such an interval, separated by commas: stock, gift-cards, or all
+    #[arg(long, value_delimiter = ',', value_parser = |name: &str| RestoreCheck::from_flag(name, Some("orders")))]
+    pub checked: Vec<RestoreCheck>,
+    /// Print the id of each order on hold
+    #[arg(long)]
+    pub list_orders: bool,
 }
 
 /// The clock of the machine that made the backup may be ahead by this.

@@ -5,6 +5,7 @@ mod check_inventory;
 mod config;
 mod features;
 mod finish_upgrade;
+mod keys;
 mod payment_problems;
 mod problems;
 pub mod program;

@@ -21,6 +21,7 @@ pub(crate) async fn run_once(args: ReconcileArgs) -> anyhow::Result<ExitCode> {
     let inventory =
         InventoryClient::new(args.inventory).with_tls(args.inventory_tls.open()?.as_ref());
     let sql = crate::schema::migrate_for_command(&args.database.url).await?;
+    let sql = args.secret.give_to(sql)?;
     let context = background_context();
     let witness = inventory.clone().with_witness();
     recall_position(&sql, &witness).await?;

@@ -7,6 +7,7 @@ use orders_api::Hold;
 use orders_records::Loss;
 use orders_stock::KEY_RECEIPT_SUFFIX;
 use sqlx::{Connection, Executor, PgConnection};
+use storefront_types::RestoreCheck;
 use uuid::Uuid;
 
 use crate::{config::ResumeArgs, schema::migrate_for_command};
@@ -17,12 +18,14 @@ const HELD_ORDERS: &str = "
     select id from shop_order where tags <> '{}' and tags && array[$1, $2] and status <> 'cancelled'
     union select order_id from order_to_hold union select order_id from restored_order order by 1";
 
-/// Those of uploaded keys end with the digits `$1`, and the shop deducts them by itself.
+/// Those of uploaded keys end with the digits `$1`, and the shop deducts them by itself. What a restored
+/// inventory has received after `unknown_from`, `orders reconcile` has repeated from PostgreSQL.
 const LOST_RECEIPTS: &str = "
     select format('%s of %s at %s, %s', units, sku, location, to_char(at at time zone 'UTC', 'YYYY-MM-DD HH24:MI:SS UTC'))
     from uncertain_receipt receipt
     where order_id is null and right(id::text, 8) <> $1 and not starts_with(sku, 'giftcard:')
-        and exists (select from database_loss where resumed_at is null and at between lost_from and lost_until + interval '1 second')
+        and exists (select from database_loss where resumed_at is null
+                        and at between lost_from and coalesce(unknown_from, lost_until + interval '1 second'))
         and not exists (select from incoming_receipt where command = receipt.id)
     order by at";
 
@@ -49,6 +52,12 @@ const SKIP_KEYS: &str = "
 const BLOCK_CARDS: &str = "
     insert into setting (kind, id, value) select 'blocked_card', id, jsonb_build_object('id', id) from gift_card on conflict do nothing";
 
+/// The free licence keys, and the gift cards that can pay.
+const GRANTED: &str = "
+    select (select count(*) from licence_key where order_id is null),
+        (select count(*) from gift_card
+         where id not like 'test-%' and not exists (select from setting where kind = 'blocked_card' and setting.id = gift_card.id))";
+
 pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
     migrate_for_command(&args.database.url).await?;
     let mut sql = PgConnection::connect(&args.database.url)
@@ -66,7 +75,10 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
     }
     let loss = Loss::unresumed(&mut transaction).await?;
     let is_unknown = loss.is_some_and(|loss| loss.unknown_from.is_some());
-    list_held_orders(&mut transaction).await?;
+    if let Some(loss) = loss {
+        eprintln!("{loss}.");
+    }
+    report_held_orders(&mut transaction, args.list_orders).await?;
     let receipts = sqlx::query_scalar::<_, String>(LOST_RECEIPTS);
     let receipts = receipts.bind(format!("{KEY_RECEIPT_SUFFIX:08x}"));
     for receipt in receipts.fetch_all(&mut *transaction).await? {
@@ -74,32 +86,25 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
             "Received in the lost time, and in stock, so do not enter it as a delivery again: {receipt}"
         );
     }
-    let Some(numbers) = args.skip_numbers else {
-        let Some(loss) = loss else {
-            eprintln!("No invoice numbers are on hold.");
-            return Ok(ExitCode::SUCCESS);
-        };
-        eprintln!("{loss}.");
-        if is_unknown {
-            eprintln!(
-                "Units that were sold in that time are on sale again, and spent gift cards are full again. \
-                 Count the stock, and block the cards in the dashboard or all with --block-gift-cards."
-            );
-        }
-        eprintln!(
-            "Shoppers may have invoices with the next numbers. Use --skip-numbers with at least the number of invoices of the lost time."
+    let mut undecided = Vec::new();
+    if loss.is_some() && args.skip_numbers.is_none() {
+        undecided.push(
+            "invoices: Shoppers may have invoices with the next numbers. Use --skip-numbers with at least the number of invoices of the lost time."
+                .to_owned(),
         );
+    }
+    if is_unknown {
+        undecided.extend(undecided_grants(&mut transaction, &args).await?);
+    }
+    if !undecided.is_empty() {
+        eprintln!("{}", undecided.join("\n"));
         return Ok(ExitCode::from(ON_HOLD));
+    }
+    let Some(numbers) = args.skip_numbers else {
+        eprintln!("No invoice numbers are on hold.");
+        return Ok(ExitCode::SUCCESS);
     };
     if is_unknown {
-        let has_keys = sqlx::query("select from licence_key where order_id is null limit 1");
-        let has_keys = has_keys.fetch_optional(&mut *transaction).await?.is_some();
-        if has_keys && args.skip_keys.is_none() {
-            eprintln!(
-                "Shoppers may have the next licence keys. Add --skip-keys with at least the number of keys of one product that were sold in the lost time."
-            );
-            return Ok(ExitCode::from(ON_HOLD));
-        }
         let keys = sqlx::query(SKIP_KEYS).bind(args.skip_keys.unwrap_or(0));
         keys.execute(&mut *transaction).await?;
         if args.block_gift_cards {
@@ -124,13 +129,40 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
     Ok(ExitCode::SUCCESS)
 }
 
-async fn list_held_orders(sql: &mut PgConnection) -> sqlx::Result<()> {
+/// A line for each decision that `args` lacks after an interval of which no store knows.
+async fn undecided_grants(sql: &mut PgConnection, args: &ResumeArgs) -> sqlx::Result<Vec<String>> {
+    let (keys, cards): (i64, i64) = sqlx::query_as(GRANTED).fetch_one(sql).await?;
+    let mut lines = Vec::new();
+    let mut ask = |check: RestoreCheck, count: &str| {
+        if !check.is_among(&args.checked) {
+            let (name, advice) = (check.as_str(), check.advice());
+            lines.push(format!(
+                "{name}{count}: {advice}, and add --checked {name}."
+            ));
+        }
+    };
+    ask(RestoreCheck::Stock, "");
+    if cards > 0 && !args.block_gift_cards {
+        ask(RestoreCheck::GiftCards, &format!(" ({cards})"));
+    }
+    if keys > 0 && args.skip_keys.is_none() {
+        lines.push(format!(
+            "licence keys ({keys}): Shoppers may have the next ones. Add --skip-keys with at least the number of keys of one product that were sold in the lost time."
+        ));
+    }
+    Ok(lines)
+}
+
+async fn report_held_orders(sql: &mut PgConnection, lists_ids: bool) -> sqlx::Result<()> {
     let held = sqlx::query_scalar(HELD_ORDERS).bind(Hold::CheckShipment.tag());
     let held: Vec<Uuid> = held.bind(Hold::RepeatChange.tag()).fetch_all(sql).await?;
-    held.iter().for_each(|order| println!("{order}"));
+    if lists_ids {
+        held.iter().for_each(|order| println!("{order}"));
+    }
     if !held.is_empty() {
         eprintln!(
-            "These {} orders may have changed in the lost time. In the dashboard, those that cannot ship are on hold, and have a note.",
+            "orders ({}): They may have changed in the lost time. The dashboard has those that cannot ship at /orders?hold=check_shipment \
+             and /orders?hold=repeat_change, and --list-orders prints all ids.",
             held.len()
         );
     }

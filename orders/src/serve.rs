@@ -2,11 +2,12 @@
 
 use axum::Router;
 use orders_checkout::{Carts, Sessions};
+use orders_db::low_priority;
 use storefront_service::{Listeners, PortAccess, Readiness, jobs::Jobs};
 use storefront_token::Verifier;
 use tokio_util::sync::CancellationToken;
 
-use crate::{config::ServeArgs, features::Features, routes, schema::SchemaKeeper};
+use crate::{config::ServeArgs, features::Features, keys::KeyKeeper, routes, schema::SchemaKeeper};
 
 /// Serves one region until `shutdown`. Starts and serves also while PostgreSQL or Redis is
 /// unavailable.
@@ -45,7 +46,7 @@ fn start(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Job
         &args.redis_url,
     )?;
     let mut jobs = Jobs::new(readiness).with_restart_counter("orders_background_restarts_total");
-    let sql = orders_db::pool(&args.database.url)?;
+    let sql = args.secret.give_to(orders_db::pool(&args.database.url)?)?;
 
     let verifier = Verifier::open(&args.token_keys_file)?;
     let features = Features::new(args, sql.clone(), Sessions(verifier.clone()), &mut jobs)?;
@@ -85,6 +86,18 @@ fn start(args: &ServeArgs, readiness: &Readiness) -> anyhow::Result<(Router, Job
         "each job polls PostgreSQL by itself",
         &sql,
         orders_db::wake_jobs,
+    );
+    let keys = KeyKeeper {
+        url: args.database.url.clone(),
+        sql: sql.clone(),
+        links: features.checkout.links.clone(),
+        requires_secret: args.require_shop_secret,
+    };
+    jobs.start(
+        "keys",
+        "order links and gift card codes are missing, or a dump reveals them",
+        &keys,
+        low_priority(KeyKeeper::run),
     );
     orders_outbox::start_jobs(&mut jobs, relays);
     features.start_jobs(&mut jobs);

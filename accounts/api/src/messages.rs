@@ -28,6 +28,8 @@ storefront_types::declare_messages! {
     invalid_view_query() = "use a query string with at most 1,000 characters";
     passkey_refused() =
         "the passkey does not open an account here; try again, or sign in with a code";
+    staff_closed_after_restore() =
+        "the shop was restored, so staff cannot sign in until an operator has run `resume --checked staff`";
     last_staff_passkey() = "this is your only passkey; add another one first";
     too_many_passkeys() = "an account has at most 20 passkeys; remove one first";
 }

@@ -10,7 +10,9 @@ use axum::{extract::State, response::IntoResponse};
 use http::{HeaderMap, StatusCode};
 use serde::Deserialize;
 use sqlx::{PgConnection, PgExecutor, types::Json};
-use storefront_service::{ProblemResponse, StrictJson, StrictQuery, missing_permission, private};
+use storefront_service::{
+    ProblemResponse, StrictJson, StrictQuery, missing_permission, private, restore,
+};
 use storefront_token::{Claims, Kind, Permission, bearer, permission_lists::is_in_first_list};
 use storefront_types::{Problem, ProblemType, SellerId};
 use time::OffsetDateTime;
@@ -48,7 +50,7 @@ async fn invited(
     invitation: &str,
 ) -> Result<(Uuid, String, String), ProblemResponse> {
     let found = sqlx::query_as::<_, (Uuid, String, String)>(
-        "select staff.id, name, email from staff_invitation join staff on staff.id = staff_id where hash = $1 and expires_at > now()",
+        "select staff.id, name, email from staff_invitation join staff on staff.id = staff_id where hash = $1 and expires_at > now() and not is_restored()",
     );
     let found = found
         .bind(secret::hash(invitation))
@@ -181,8 +183,8 @@ async fn check_passkey(
         .staff_webauthn
         .identify_discoverable_authentication(answer)
         .map_err(|_| refused())?;
-    let key = sqlx::query_scalar::<_, Json<Passkey>>(
-        "select key from staff_passkey where credential_id = $1 and staff_id = $2",
+    let key = sqlx::query_as::<_, (Json<Passkey>, bool)>(
+        "select key, created_at <= closed_until('staff') from staff_passkey where credential_id = $1 and staff_id = $2",
     );
     let key = key
         .bind(id)
@@ -190,11 +192,15 @@ async fn check_passkey(
         .fetch_optional(&accounts.sql)
         .await
         .map_err(|error| database_error(&error))?;
-    let Json(mut key) = key.ok_or_else(refused)?;
+    let (Json(mut key), is_closed) = key.ok_or_else(refused)?;
     let result = accounts
         .staff_webauthn
         .finish_discoverable_authentication_v2(answer, state, &key)
         .map_err(|_| refused())?;
+    if is_closed {
+        let detail = messages::staff_closed_after_restore();
+        return Err(Problem::new(ProblemType::Forbidden).detail(detail).into());
+    }
     // The counter reveals a copied key.
     if key.update_credential(&result) == Some(true) {
         let update = sqlx::query("update staff_passkey set key = $2 where credential_id = $1")
@@ -267,26 +273,26 @@ impl Accounts {
         Ok(private(StatusCode::OK, &StaffSession { session }))
     }
 
-    /// Notes that somebody sent an API key that does not work.
-    async fn key_refused(&self, key: &str, headers: &HeaderMap) {
+    /// Notes that somebody sent an API key that does not work. Returns whether a restore has closed it.
+    async fn key_refused(&self, key: &str, headers: &HeaderMap) -> bool {
         // An expired key still has its name.
-        let known =
-            sqlx::query_as::<_, (Uuid, String)>("select id, name from api_key where hash = $1")
-                .bind(secret::hash(key))
-                .fetch_optional(&self.sql)
-                .await
-                .ok()
-                .flatten();
-        let subject = known.as_ref().map(|(id, name)| (*id, name.as_str()));
+        let known = sqlx::query_as::<_, (Uuid, String, bool)>(
+            "select id, name, expires_at > now() from api_key where hash = $1",
+        );
+        let known = known.bind(secret::hash(key)).fetch_optional(&self.sql);
+        let known = known.await.ok().flatten();
+        let subject = known.as_ref().map(|(id, name, _)| (*id, name.as_str()));
         let origin = Origin::of(headers);
         access::record(&self.sql, AccessOutcome::KeyRefused, subject, &origin).await;
+        known.is_some_and(|(.., is_closed)| is_closed)
     }
 
     async fn holder(&self, secret: &str) -> Result<Option<Holder>, sqlx::Error> {
         let hash = secret::hash(secret);
         if secret.starts_with(KEY_PREFIX) {
             let key = sqlx::query_as::<_, (Uuid, String, Vec<String>, Option<String>)>(
-                "update api_key set last_used_at = now() where hash = $1 and expires_at > now() returning id, name, permissions, seller",
+                "update api_key set last_used_at = now() where hash = $1 and expires_at > now() and created_at > closed_until('api-keys')
+                 returning id, name, permissions, seller",
             );
             return Ok(key.bind(hash).fetch_optional(&self.sql).await?.map(
                 |(id, name, permissions, seller)| Holder {
@@ -303,7 +309,7 @@ impl Accounts {
         let person = sqlx::query_as::<_, (Uuid, String, String, Option<String>)>(
             "update staff_session set last_used_at = now() from staff
              where hash = $1 and staff.id = staff_id and staff_session.created_at > now() - interval '12 hours'
-               and last_used_at > now() - interval '1 hour'
+               and last_used_at > now() - interval '1 hour' and not is_restored()
              returning staff.id, name, role, seller",
         );
         let Some((id, name, role, seller)) = person.bind(hash).fetch_optional(&self.sql).await?
@@ -349,10 +355,13 @@ pub(crate) async fn token(
         .holder(secret)
         .await
         .map_err(|error| database_error(&error))?;
-    if holder.is_none() && secret.starts_with(KEY_PREFIX) {
-        accounts.key_refused(secret, &headers).await;
+    let mut detail = "the session or the API key has expired; sign in again, or create a new key";
+    if holder.is_none()
+        && secret.starts_with(KEY_PREFIX)
+        && accounts.key_refused(secret, &headers).await
+    {
+        detail = "the shop was restored, so this API key is closed until an operator has run `resume --checked api-keys`";
     }
-    let detail = "the session or the API key has expired; sign in again, or create a new key";
     let holder = holder.ok_or_else(|| Problem::new(ProblemType::Unauthenticated).detail(detail))?;
     let Holder {
         kind,
@@ -470,6 +479,7 @@ pub(super) async fn invite(sql: &mut PgConnection, id: Uuid) -> Result<String, s
 pub async fn create_owner(args: &CreateOwnerArgs) -> anyhow::Result<()> {
     let pool = database::pool(&args.database.url)?;
     database::migrate(&pool).await?;
+    restore::hold_if_restored(&mut *pool.acquire().await?).await?;
     let mut sql = pool.begin().await?;
     let has_owner = "select exists (select from staff where role = 'owner' and (
         id in (select staff_id from staff_passkey) or id in (select staff_id from staff_invitation where is_recovery)))";

@@ -116,7 +116,10 @@ impl Running {
             &path("guest-keys"),
         ];
         let notifications::Command::Serve(args) =
-            notifications::Config::parse_from(line.into_iter().chain(more).chain(sms)).command;
+            notifications::Config::parse_from(line.into_iter().chain(more).chain(sms)).command
+        else {
+            unreachable!("the line begins with serve")
+        };
         tokio::spawn(notifications::serve(*args, listeners, stop.clone()));
 
         let database_url = migrated("accounts", sqlx::migrate!()).await;

@@ -120,6 +120,7 @@ staff-use-passkey-that-you = Verwenden Sie den Passkey, den Sie bei Ihrer Einlad
 staff-add-passkey = Passkey einrichten
 staff-use-passkey = Mit Passkey anmelden
 staff-passkey-was-not-added = Der Passkey wurde nicht eingerichtet. Bitte versuchen Sie es noch einmal. Eine Einladung gilt einmal und einen Tag lang, und ein Gerät hat nur einen Passkey für Sie.
+staff-closed-after-restore = Der Shop wurde aus einer Sicherung wiederhergestellt. Sie können sich wieder anmelden, sobald der Betrieb die Liste des Teams geprüft hat.
 staff-this-passkey-did-not = Dieser Passkey hat nicht funktioniert. Bitte versuchen Sie es noch einmal.
 staff-passkeys-need-javascript-please = Passkeys brauchen JavaScript. Bitte schalten Sie es ein.
 staff-api-key = API-Schlüssel

@@ -120,6 +120,7 @@ staff-use-passkey-that-you = Use the passkey that you added when you were invite
 staff-add-passkey = Add a passkey
 staff-use-passkey = Use a passkey
 staff-passkey-was-not-added = The passkey was not added. Please try again. An invitation works once, for a day, and a device holds only one passkey for you.
+staff-closed-after-restore = The shop was restored from a backup. You can sign in again when its operator has checked the list of staff.
 staff-this-passkey-did-not = This passkey did not work. Please try again.
 staff-passkeys-need-javascript-please = Passkeys need JavaScript. Please turn it on.
 staff-api-key = API key

@@ -167,7 +167,7 @@ impl<'a> Facts<'a> {
     /// The runbook for the gravest cause, or `None` if all is well.
     fn runbook(&self, has_lost_region: bool) -> Option<&str> {
         // It can last for weeks, and must not hide the cause of an outage.
-        let first = self.problems.iter().find(|of| of.code != "bucket");
+        let first = self.problems.iter().find(|of| !of.is_of_bucket());
         let waiting = self.status.and_then(|status| status.orders_to_record);
         Some(match first {
             _ if self.inventory == Inventory::NoQuorum => "no-leader.md",

@@ -34,7 +34,7 @@ async fn shop_with(status: Value, has_database: bool, codes: &[&str]) -> (Shop, 
         .fallback(async || http::StatusCode::SERVICE_UNAVAILABLE);
     let file = NamedTempFile::new().unwrap();
     let problems = codes.iter().map(|&code| match code {
-        "bucket" => ShopProblem::new(code, code, "", "backup-missing"),
+        "bucket" => ShopProblem::of_bucket(""),
         _ => ShopProblem::new(code, code, "", "standby"),
     });
     fs::write(&file, json!(Vec::from_iter(problems)).to_string()).unwrap();

@@ -28,6 +28,11 @@ const OF_SECOND_SALES: &str = "
     select coalesce(sum((body ->> 'quantity')::bigint), 0)::bigint from order_effect
     where version = 0 and kind = 'restock' and body ->> 'sku' = $1";
 
+/// While the key is in plaintext, a card may not know its sale.
+const STORED_IDS: &str = "
+    select (select key from link_key),
+        array(select (select id from gift_card where issued_for = sale) from unnest($1::text[]) with ordinality as sold (sale, nth) order by nth)";
+
 #[derive(Debug, PartialEq, Eq, FromRow)]
 struct Card {
     id: String,
@@ -122,10 +127,15 @@ pub(super) async fn check_sold(
     report: &mut SaleReport,
 ) -> sqlx::Result<()> {
     for sold in sold.chunks(BATCH_SIZE) {
-        let secret = sqlx::query_scalar::<_, Vec<u8>>("select key from link_key");
-        let secret = secret.fetch_one(&mut *sql).await?;
-        let id = |one: &Sold<'_>| ids::sold_card(one.order, one.sku, one.nth, &secret);
-        let ids: Vec<String> = sold.iter().map(|one| id(one).unwrap_or_default()).collect();
+        let sale = |one: &Sold<'_>| format!("order {} {} {}", one.order, one.sku, one.nth);
+        let sales = Vec::from_iter(sold.iter().map(sale));
+        let stored = sqlx::query_as::<_, (Option<Vec<u8>>, Vec<Option<String>>)>(STORED_IDS);
+        let (plain_key, stored) = stored.bind(&sales).fetch_one(&mut *sql).await?;
+        let id = |(id, sale): (Option<String>, &String)| {
+            id.or_else(|| ids::sold_card(sale, plain_key.as_ref()?))
+                .unwrap_or_default()
+        };
+        let ids = Vec::from_iter(stored.into_iter().zip(&sales).map(id));
         let cards = read(sql, &ids, 0.0).await?;
         for (one, id) in sold.iter().zip(&ids) {
             let Sold {

@@ -28,9 +28,8 @@ pub(super) fn without_time(id: Uuid) -> Uuid {
 }
 
 /// The id of a gift card that an order has bought. `secret` is in the table `link_key`.
-pub(super) fn sold_card(order: Uuid, sku: &str, nth: i64, secret: &[u8]) -> Option<String> {
+pub(super) fn sold_card(sale: &str, secret: &[u8]) -> Option<String> {
     let mac = Hmac::<Sha256>::new_from_slice(secret).ok()?;
-    let sale = format!("order {order} {sku} {nth}");
     let mac = mac.chain_update(b"gift card").chain_update(sale);
     let hash = mac.finalize().into_bytes();
     let code = hash.iter().take(CODE_SYMBOLS);

@@ -13,7 +13,7 @@ import drills
 import installation
 import standby
 from commands import Failure, eventually, expect, resources, shell
-from installation import follow, quote, recovery
+from installation import follow, quote, recovery, reopen
 from move import move
 from shoppers import Browser, Shop, visitor
 
@@ -108,6 +108,7 @@ def restore(shop: Shop) -> None:
     later = shop.buy(visitor("eu"))["id"]
     script = "\n".join(quote("backup", words) for words in ["restore.yaml", "currentPrimary", "snapshot restore", "add-learner"])
     shell(re.sub(r"backup=/data/.*", "backup=/data/$(kubectl exec backups -- ls /data | tail -n 1)", script))
+    reopen()
     shop.accepted = saved
     expect(later not in shell("kubectl exec postgres-0 -- pg_dump --data-only orders"), "the database is not that of the backup")
     recovery(shop)

@@ -111,3 +111,10 @@ def explain_failure(test: Callable[[], None]) -> None:
         test()
     except Failure as failure:
         sys.exit(f"{shell('kubectl get pods -A -o wide; kubectl events -A --types=Warning | tail -n 30')}\nFailed: {failure}")
+
+
+def reopen() -> None:
+    """after-a-restore.md, for an operator who has checked everything."""
+    for service, flags in [("orders", "--skip-numbers 1000"), ("accounts", ""), ("notifications", "")]:
+        shell(f"kubectl rollout status -n shop-eu deployment/{service}")
+        shell(f"kubectl exec -n shop-eu deployment/{service} -- {service} resume {flags} --checked all")

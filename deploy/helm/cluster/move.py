@@ -42,6 +42,7 @@ def move(shop: Shop) -> None:
         expect(printed in script, f"the guide no longer has `{printed}`")
         script = script.replace(printed, here)
     shell(re.sub(r"backup=/backups/.*", f"backup={backup}", script))
+    installation.reopen()
     installation.recovery(shop)
     abroad = visitor("ap")
     abroad.headers = browser.headers

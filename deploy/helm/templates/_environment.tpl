@@ -112,6 +112,9 @@ NOTIFICATIONS: {{ include "storefront.addresses" (list . "notifications" 8000) }
 EDGES: {{ include "storefront.addresses" (list . "edge-admin" 9000) }}
 PEER_LISTEN: 0.0.0.0:8001
 DASHBOARDS: {{ include "storefront.addresses" (list . "admin-peer" 8001) }}
+{{- $is_uploaded := and (include "backup.enabled" .) .Values.backup.objectStore.url }}
+{{- $has_other := and .Values.backup.inOtherRegion (not (include "backup.enabled" .)) }}
+BACKUPS_STAY_LOCAL: {{ or $is_uploaded $has_other .Values.backup.isCopied .Values.seed.enabled | empty }}
 ADMIN_URL: {{ .Values.shop.adminUrl }}
 {{- with include "environment.proxies" (list . "admin") }}
 TRUSTED_PROXIES: {{ . }}

@@ -80,6 +80,9 @@ spec:
             {{- if $has_redis }}
             {{- include "storefront.password" (list "REDIS_PASSWORD" "redis") | nindent 12 }}
             {{- end }}
+            {{- if eq $name "orders" }}
+            {{- include "storefront.password" (list "SHOP_SECRET" "shop-secret") | nindent 12 }}
+            {{- end }}
             {{- if eq $name "catalog" }}
             - name: POD_IP
               valueFrom: {fieldRef: {fieldPath: status.podIP}}

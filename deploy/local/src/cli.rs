@@ -131,7 +131,7 @@ enum Command {
         #[command(flatten)]
         shop: RealShop,
     },
-    /// Say what a restore has lost. With --skip-numbers, let the shop sell and invoice again
+    /// Say what a restore has lost and closed, and open what you have checked
     ///
     /// Exit codes: 0 nothing waits for an operator, 4 something is on hold.
     Resume {
@@ -429,7 +429,7 @@ fn execute(command: Command) -> anyhow::Result<u8> {
                 );
                 ensure!(
                     !nothing_lost,
-                    "with MACHINES, omit --nothing-lost, and run `storefront resume --skip-numbers 0` afterwards"
+                    "with MACHINES, omit --nothing-lost, and run `storefront resume --skip-numbers 0 --checked all` afterwards"
                 );
                 return machines::restore(&wanted, dry_run);
             }

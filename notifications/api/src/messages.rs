@@ -15,6 +15,8 @@ storefront_types::declare_messages! {
     webhook_failing() = "The receiver has accepted no event for three days.";
     queue_unavailable() as database_unavailable =
         "PostgreSQL does not respond; send the request again";
+    subscribers_closed_after_restore() =
+        "the shop was restored, so the list is withheld until an operator has run `resume --checked subscribers`";
     draft_not_open() = "somebody has placed or deleted this draft";
     draft_without_contact() = "add an e-mail address or a phone number to the draft";
     draft_without_price() = "the draft has no price now; load it again, and check its items";

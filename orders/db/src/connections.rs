@@ -21,7 +21,7 @@ use storefront_service::database::{
 };
 use tokio::{task::JoinHandle, time::timeout};
 
-use crate::{DEADLINE, priority::is_after_sale};
+use crate::{DEADLINE, keys::KeyRing, priority::is_after_sale};
 
 /// Connections of one instance. Few are enough, because the batcher combines concurrent requests.
 /// With one instance in each of three regions, most of PostgreSQL's 300 connections remain free for
@@ -72,6 +72,7 @@ pub struct Connections {
     after_sale: Pool,
     after_outage: Arc<Mutex<BTreeMap<&'static str, Rehearsal>>>,
     pub(crate) has_current_format: Arc<AtomicBool>,
+    pub(crate) keys: Arc<KeyRing>,
 }
 
 impl Connections {
@@ -91,6 +92,7 @@ impl Connections {
             after_sale,
             after_outage: Arc::default(),
             has_current_format: Arc::default(),
+            keys: Arc::default(),
         }
     }
 

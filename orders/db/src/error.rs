@@ -44,6 +44,7 @@ impl DatabaseError {
                 sqlx::Error::PoolTimedOut
                     | sqlx::Error::PoolClosed
                     | sqlx::Error::WorkerCrashed
+                    | sqlx::Error::Configuration(_)
                     | sqlx::Error::Io(_)
             ),
         }

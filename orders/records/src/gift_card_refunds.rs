@@ -9,14 +9,14 @@ use std::{collections::HashMap, time::Duration};
 
 use catalog_api::Supply;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use orders_db::within;
+use orders_db::{Connections, DatabaseError, within};
 use sqlx::PgConnection;
 use storefront_types::{Money, Sku};
 
 use crate::{
     aggregate::OrderAggregate,
     command::Change,
-    gift_cards::{Balances, code_of, id_of, issue, sale},
+    gift_cards::{Balances, issue, sale, sold_ids},
     state::LineState,
 };
 
@@ -54,8 +54,8 @@ enum Owed {
 pub struct Claim {
     /// A line whose cards lack them.
     pub(crate) sku: Sku,
-    /// Each card with its id, and how much of it may be refunded afterwards.
-    cards: Vec<(SoldCard, String, i64)>,
+    /// Each card, and how much of it may be refunded afterwards.
+    cards: Vec<(SoldCard, i64)>,
 }
 
 /// The shop takes cards back from the end of their line.
@@ -73,7 +73,7 @@ fn cards_of(
         if line.supply == Supply::GiftCard && line.unit_price > 0 {
             cards.extend(which(at, state).map(|nth| SoldCard {
                 sku: line.sku.clone(),
-                sale: sale(order.id, &line.sku, nth),
+                sale: sale(order.id, line.sku.as_str(), nth),
                 balance: Money::new(line.unit_price, quote.currency),
             }));
         }
@@ -106,6 +106,12 @@ fn owed(order: &OrderAggregate, change: &Change) -> Option<Owed> {
     (!cards.is_empty()).then_some(Owed::Whole(cards))
 }
 
+/// A card that is not issued yet has an id that no row has.
+async fn ids_of(sql: &mut PgConnection, sales: &[String]) -> sqlx::Result<Vec<String>> {
+    let ids = sold_ids(sql, sales).await?.into_iter();
+    Ok(ids.map(Option::unwrap_or_default).collect())
+}
+
 /// Books on the order's cards what `change` refunds of them. Writes nothing if it returns a claim.
 pub(crate) async fn book_refund(
     sql: &mut PgConnection,
@@ -116,10 +122,8 @@ pub(crate) async fn book_refund(
         return Ok(Ok(()));
     };
     let (Owed::Whole(cards) | Owed::Amount { cards, .. }) = &owed;
-    let secret = sqlx::query_scalar::<_, Vec<u8>>("select key from link_key");
-    let secret = secret.fetch_one(&mut *sql).await?;
-    let id = |card: &SoldCard| id_of(&code_of(&card.sale, &secret)).as_str().to_owned();
-    let ids: Vec<String> = cards.iter().map(id).collect();
+    let sales = Vec::from_iter(cards.iter().map(|card| card.sale.clone()));
+    let ids = ids_of(sql, &sales).await?;
     let rows = sqlx::query_as::<_, (String, i64, i64)>(
         "select id, refunded, withheld from gift_card where id = any($1) order by id for update",
     );
@@ -147,7 +151,7 @@ pub(crate) async fn book_refund(
         let missing = missing.entry(&card.sku).or_default();
         booked[at] = (withheld.min(most) - refunded).clamp(0, *missing);
         *missing -= booked[at];
-        claimed.push((card.clone(), id.clone(), most));
+        claimed.push((card.clone(), most));
     }
     if let Some(card) = cards.iter().find(|card| missing[&card.sku] > 0) {
         let sku = card.sku.clone();
@@ -170,19 +174,23 @@ impl Claim {
         self.cards == other.cards
     }
 
-    fn ids(&self) -> Vec<String> {
-        self.cards.iter().map(|(_, id, _)| id.clone()).collect()
+    async fn ids(&self, sql: &Connections) -> Result<Vec<String>, DatabaseError> {
+        let sales = Vec::from_iter(self.cards.iter().map(|(card, _)| card.sale.clone()));
+        within(async { ids_of(&mut *sql.acquire().await?, &sales).await }).await
     }
 
     /// Lets the inventory withhold as much of the claim as the cards have.
     pub(crate) async fn withhold(&self, balances: Balances<'_>) -> anyhow::Result<()> {
-        let ids = self.ids();
+        let mut ids = self.ids(balances.sql).await?;
         let known = sqlx::query_scalar::<_, String>("select id from gift_card where id = any($1)");
         let known = within(known.bind(&ids).fetch_all(balances.sql)).await?;
-        for (card, id, _) in &self.cards {
-            // Staff can refund an amount a moment before the cards leave.
-            if !known.contains(id) {
-                issue(balances.sql, &card.sale, card.balance, false).await?;
+        // Staff can refund an amount a moment before the cards leave. The claim has the last card first.
+        for ((card, _), id) in self.cards.iter().zip(&mut ids).rev() {
+            if !known.contains(id)
+                && let Some((issued, _)) =
+                    issue(balances.sql, &card.sale, card.balance, false).await?
+            {
+                *id = issued.as_str().to_owned();
             }
         }
         let amounts: Vec<i64> = self.cards.iter().map(|(.., amount)| *amount).collect();
@@ -193,7 +201,7 @@ impl Claim {
         );
         let claim = claim.bind(&ids).bind(amounts).bind(lasts.as_secs_f64());
         within(claim.execute(balances.sql)).await?;
-        self.reconcile(balances).await
+        reconcile(balances, ids).await
     }
 
     /// Gives the cards back what was withheld and not refunded.
@@ -201,14 +209,15 @@ impl Claim {
         let end = sqlx::query(
             "update gift_card set claimed = 0, claimed_until = null, due_at = now() where id = any($1)",
         );
-        within(end.bind(self.ids()).execute(balances.sql)).await?;
-        self.reconcile(balances).await
+        let ids = self.ids(balances.sql).await?;
+        within(end.bind(&ids).execute(balances.sql)).await?;
+        reconcile(balances, ids).await
     }
+}
 
-    async fn reconcile(&self, balances: Balances<'_>) -> anyhow::Result<()> {
-        stream::iter(self.ids())
-            .map(Ok)
-            .try_for_each_concurrent(PARALLEL, |id| async move { balances.reconcile(&id).await })
-            .await
-    }
+async fn reconcile(balances: Balances<'_>, ids: Vec<String>) -> anyhow::Result<()> {
+    stream::iter(ids)
+        .map(Ok)
+        .try_for_each_concurrent(PARALLEL, |id| async move { balances.reconcile(&id).await })
+        .await
 }

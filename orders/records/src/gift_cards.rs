@@ -2,22 +2,25 @@
 //! money.
 
 mod balance;
+mod sold;
 
 use hmac::{Hmac, KeyInit, Mac};
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{Connections, DatabaseError, Keys, within};
 use orders_pricing::Id;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest, Sha256};
 use sqlx::{AssertSqlSafe, Connection, PgConnection};
 use storefront_service::audit::record_change;
-use storefront_types::{Currency, DEFAULT_PAGE_LIMIT, GIFT_CARD_PREFIX, Money, OrderId, Sku};
+use storefront_types::{Currency, DEFAULT_PAGE_LIMIT, GIFT_CARD_PREFIX, Money, OrderId};
 use texts::code::fold;
 use time::OffsetDateTime;
 use utoipa::ToSchema;
 use uuid::Uuid;
 
 pub use balance::{Balances, withheld};
+pub use sold::{issue_sold, name_sales, sold_codes, used};
+pub(crate) use sold::{sale, sold_ids};
 
 /// Letters and digits that people do not mix up. [`symbol`] understands those that are missing.
 const SYMBOLS: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
@@ -56,7 +59,7 @@ pub fn id_of(code: &str) -> Id {
 
 /// Derives the code from the request, so that a repeated request gets the same one. No database has
 /// it.
-pub fn code_of(request: &str, secret: &[u8]) -> String {
+pub(crate) fn code_of(request: &str, secret: &[u8]) -> String {
     let mac = Hmac::<Sha256>::new_from_slice(secret)
         .unwrap_or_else(|_| unreachable!("a key can have any length"));
     let hash = mac
@@ -74,6 +77,15 @@ pub fn code_of(request: &str, secret: &[u8]) -> String {
         .map(String::from_utf8_lossy)
         .collect::<Vec<_>>()
         .join("-")
+}
+
+/// The code of an issued card. `None` if none of the keys has made it.
+pub(crate) fn code_of_card(
+    id: &str,
+    keys: &Keys,
+    code: impl Fn(&[u8]) -> String,
+) -> Option<String> {
+    keys.all().map(code).find(|code| id_of(code).as_str() == id)
 }
 
 /// The id of the command that gives a card its first balance. It begins with the currency, so the
@@ -94,37 +106,6 @@ pub(crate) fn currency_in(command: Uuid, card: &str) -> Option<Currency> {
         .parse()
         .ok()?;
     (first_command(card, currency) == command).then_some(currency)
-}
-
-/// Names a sold card, so that each attempt issues the same one.
-pub fn sale(order: OrderId, sku: &Sku, nth: u32) -> String {
-    format!("order {order} {sku} {nth}")
-}
-
-/// The inventory counts the balance of a sold card as the stock of this SKU.
-fn sold_balance(sale: &str, secret: &[u8]) -> String {
-    let id = id_of(&code_of(sale, secret));
-    format!("{GIFT_CARD_PREFIX}{}", id.as_str())
-}
-
-/// Counts the cards of a line up to the last one that has paid for an order. The shop takes cards
-/// back from the end, so these stay with their buyer.
-pub async fn used(
-    sql: &mut PgConnection,
-    order: OrderId,
-    sku: &Sku,
-    units: u32,
-) -> Result<u32, sqlx::Error> {
-    let secret = sqlx::query_scalar::<_, Vec<u8>>("select key from link_key");
-    let secret = secret.fetch_one(&mut *sql).await?;
-    let balance = |nth| sold_balance(&sale(order, sku, nth), &secret);
-    let balances: Vec<String> = (0..units).map(balance).collect();
-    let last = sqlx::query_scalar::<_, Option<i32>>(
-        "select max(array_position($1::text[], sku)) from order_item join shop_order on id = order_id
-         where sku = any($1) and status <> 'cancelled'",
-    );
-    let last = last.bind(balances).fetch_one(sql).await?;
-    Ok(last.map_or(0, i32::unsigned_abs))
 }
 
 /// Returns the card with this code, unless it is blocked.
@@ -267,29 +248,6 @@ async fn change_block(
     .await
 }
 
-/// Issues the `nth` card of an order's line, and returns its id. `None` as for [`issue`].
-pub async fn issue_sold(
-    sql: &Connections,
-    (order, sku, nth): (OrderId, &Sku, u32),
-    balance: Money,
-) -> Result<Option<Id>, DatabaseError> {
-    let Some((id, _)) = issue(sql, &sale(order, sku, nth), balance, false).await? else {
-        return Ok(None);
-    };
-    within(async {
-        let mut transaction = sql.begin().await?;
-        let link =
-            sqlx::query("update gift_card set sold_in = $2 where id = $1 and sold_in is null");
-        let link = link.bind(id.as_str()).bind(order.uuid());
-        if link.execute(&mut *transaction).await?.rows_affected() > 0 {
-            queue_spenders(&mut transaction, &[id.as_str()]).await?;
-        }
-        transaction.commit().await
-    })
-    .await?;
-    Ok(Some(id))
-}
-
 /// Has the standing of each order checked that one of these cards has paid for.
 pub(crate) async fn queue_spenders(sql: &mut PgConnection, cards: &[&str]) -> sqlx::Result<()> {
     if cards.is_empty() {
@@ -302,52 +260,68 @@ pub(crate) async fn queue_spenders(sql: &mut PgConnection, cards: &[&str]) -> sq
     due.bind(skus).execute(sql).await.map(drop)
 }
 
-/// Issues a card, and returns its id and its code. `None`: the same request has issued a card with
-/// another balance before. The recovery gives the balance to the inventory within seconds.
+/// Issues a card, and returns its id and its code, unless its key is lost. `None`: the same request has
+/// issued a card with another balance before. The recovery gives the balance to the inventory within seconds.
 pub async fn issue(
     sql: &Connections,
     request: &str,
     balance: Money,
     is_test: bool,
-) -> Result<Option<(Id, String)>, DatabaseError> {
-    let secret = within(async {
-        sqlx::query_scalar!("select key from link_key")
-            .fetch_one(sql)
-            .await
-    })
-    .await?;
-    let mut code = code_of(request, &secret);
-    if is_test {
-        code = format!("{TEST_CODE}-{code}");
-    }
-    let id = id_of(&code);
+) -> Result<Option<(Id, Option<String>)>, DatabaseError> {
+    let keys = within(sql.keys()).await?;
+    let marked = |text: String| match is_test {
+        true => format!("{TEST_CODE}-{text}"),
+        false => text,
+    };
+    let code = |key: &[u8]| marked(code_of(request, key));
+    let issued_for = marked(request.to_owned());
+    let new = id_of(&code(keys.current()?));
+    let possible = Vec::from_iter(keys.all().map(|key| id_of(&code(key)).as_str().to_owned()));
     let currency = balance.currency();
     let issued = within(async {
-        let issue = sqlx::query!(
-            "insert into gift_card (id, currency, amount, command) values ($1, $2, $3, $4) on conflict do nothing",
-            id.as_str(),
-            currency.as_str(),
-            balance.amount(),
-            first_command(id.as_str(), currency),
-        );
         let mut sql = sql.acquire().await?;
         let mut transaction = sql.begin().await?;
+        // A card that came back from the inventory does not know its request.
+        let name = sqlx::query(
+            "update gift_card set issued_for = $1 where id = any($2) and issued_for is null",
+        );
+        name.bind(&issued_for)
+            .bind(possible)
+            .execute(&mut *transaction)
+            .await?;
+        let issue = sqlx::query(
+            "insert into gift_card (id, currency, amount, command, issued_for) values ($1, $2, $3, $4, $5) on conflict do nothing",
+        );
+        let issue = issue
+            .bind(new.as_str())
+            .bind(currency.as_str())
+            .bind(balance.amount());
+        let issue = issue
+            .bind(first_command(new.as_str(), currency))
+            .bind(&issued_for);
         if issue.execute(&mut *transaction).await?.rows_affected() > 0 {
             record_change(
                 &mut transaction,
-                ("giftcard", id.as_str()),
+                ("giftcard", new.as_str()),
                 None,
                 Some((0, &json!({"balance": balance}))),
             )
             .await?;
         }
-        transaction.commit().await
+        let card = sqlx::query_scalar::<_, String>(
+            "select id from gift_card where issued_for = $1 and currency = $2 and amount = $3",
+        );
+        let card = card
+            .bind(&issued_for)
+            .bind(currency.as_str())
+            .bind(balance.amount());
+        let card = card.fetch_optional(&mut *transaction).await?;
+        transaction.commit().await.map(|()| card)
     });
-    issued.await?;
-    let card = list(sql, Some(&id), None).await?.pop();
-    Ok(card
-        .filter(|card| card.amount == balance.amount() && card.currency == currency.as_str())
-        .map(|_| (id, code)))
+    Ok(issued.await?.and_then(|id| {
+        let code = code_of_card(&id, &keys, code);
+        Some((Id::try_from(id).ok()?, code))
+    }))
 }
 
 /// Notes that no payment funds a card, so that its checkouts do not ask the provider.

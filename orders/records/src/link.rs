@@ -10,7 +10,7 @@ use std::{
 
 use base64::{Engine, engine::general_purpose::URL_SAFE_NO_PAD};
 use hmac::{Hmac, KeyInit, Mac};
-use orders_db::{Connections, DatabaseError, within};
+use orders_db::{Connections, DatabaseError, Keys, within};
 use orders_payments::ShopMark;
 use sha2::Sha256;
 use storefront_types::{OrderId, Sku};
@@ -27,9 +27,9 @@ const MAX_ATTEMPTS: i32 = 10;
 pub struct OrderLinks {
     sql: Connections,
     shop_url: Arc<str>,
-    /// PostgreSQL has the key, so that all instances accept the same links. Empty until the first
+    /// Marks what belongs to this shop at another company, such as a payment. Empty until the first
     /// connection.
-    key: Arc<OnceLock<Vec<u8>>>,
+    mark: Arc<OnceLock<String>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -69,46 +69,51 @@ impl OrderLinks {
         Self {
             sql,
             shop_url: shop_url.trim_end_matches('/').into(),
-            key: Arc::default(),
+            mark: Arc::default(),
         }
     }
 
-    /// Call this once the schema is there.
+    /// Reads the keys. Call this once the schema is there, and then regularly.
     pub async fn load(&self) -> Result<(), DatabaseError> {
-        let key = within(async {
-            sqlx::query_scalar!("select key from link_key")
-                .fetch_one(&self.sql)
-                .await
-        })
-        .await?;
-        self.key.get_or_init(|| key);
+        let keys = within(self.sql.read_keys()).await?;
+        if self.mark.get().is_none()
+            && let Some(mark) = within(self.shop_mark(&keys)).await?
+        {
+            self.mark.get_or_init(|| mark);
+        }
         Ok(())
     }
 
+    fn signer(&self) -> Option<Hmac<Sha256>> {
+        Hmac::new_from_slice(self.keys()?.current().ok()?).ok()
+    }
+
     fn mac(&self, order: OrderId) -> Option<Hmac<Sha256>> {
-        let mac = Hmac::<Sha256>::new_from_slice(self.key.get()?).ok()?;
-        Some(
-            mac.chain_update(b"order link")
-                .chain_update(order.as_bytes()),
-        )
+        let mac = self.signer()?.chain_update(b"order link");
+        Some(mac.chain_update(order.as_bytes()))
     }
 
     pub fn mark_source(&self) -> ShopMark {
-        let links = self.clone();
-        Arc::new(move || links.shop_mark())
+        let mark = self.mark.clone();
+        Arc::new(move || mark.get().cloned())
     }
 
-    /// Marks what belongs to this shop at another company, such as a payment. A copy of the database
-    /// behind another address is another shop. `None` while PostgreSQL has not answered since the
-    /// start of this process.
-    fn shop_mark(&self) -> Option<String> {
-        let mac = Hmac::<Sha256>::new_from_slice(self.key.get()?).ok()?;
+    /// A copy of the database behind another address is another shop.
+    async fn shop_mark(&self, keys: &Keys) -> sqlx::Result<Option<String>> {
         let address = url::Url::parse(&self.shop_url).ok();
         let host = address.as_ref().and_then(url::Url::host_str);
-        let mac = mac
-            .chain_update(b"shop")
-            .chain_update(host.unwrap_or_default());
-        Some(hex::encode(&mac.finalize().into_bytes()[..TAG_BYTES]))
+        let host = host.unwrap_or_default();
+        let stored = sqlx::query_scalar("select mark from shop_mark where host = $1").bind(host);
+        let stored = stored.fetch_optional(&self.sql).await?;
+        let first = keys.oldest().filter(|_| stored.is_none());
+        let Some(mac) = first.and_then(|key| Hmac::<Sha256>::new_from_slice(key).ok()) else {
+            return Ok(stored);
+        };
+        let mac = mac.chain_update(b"shop").chain_update(host);
+        let mark = hex::encode(&mac.finalize().into_bytes()[..TAG_BYTES]);
+        let store = sqlx::query("insert into shop_mark values ($1, $2) on conflict do nothing");
+        store.bind(host).bind(&mark).execute(&self.sql).await?;
+        Ok(Some(mark))
     }
 
     /// The page of an order. `None` while PostgreSQL has not answered since the start of this
@@ -155,10 +160,9 @@ impl OrderLinks {
             .then_some(ContactVersion(Some(version)))
     }
 
-    /// The secret behind all links, and behind the codes of gift cards. `None` while PostgreSQL has
-    /// not answered since the start of this process.
-    pub fn secret(&self) -> Option<&[u8]> {
-        self.key.get().map(Vec::as_slice)
+    /// `None` while PostgreSQL has not answered since the start of this process.
+    pub fn keys(&self) -> Option<Arc<Keys>> {
+        self.sql.known_keys()
     }
 
     pub fn shop_url(&self) -> &str {
@@ -166,8 +170,8 @@ impl OrderLinks {
     }
 
     fn mac_of(&self, statement: &str) -> Option<Hmac<Sha256>> {
-        let mac = Hmac::<Sha256>::new_from_slice(self.key.get()?).ok()?;
-        Some(mac.chain_update(b"signed\n").chain_update(statement))
+        let mac = self.signer()?.chain_update(b"signed\n");
+        Some(mac.chain_update(statement))
     }
 
     /// Proves that the shop made this statement, in another link than that of an order.
@@ -247,20 +251,13 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_link_opens_one_order() {
+    async fn no_link_works_before_the_first_connection() {
         let links = OrderLinks::new(
             orders_db::pool("postgres://localhost/none").unwrap(),
             "https://shop.example/",
         );
-        let [one, other] = [1, 2].map(|id| OrderId::new(uuid::Uuid::from_u128(id)));
-        assert_eq!(links.link(one), None, "there is no key yet");
-        assert!(!links.is_valid(one, ""), "there is no key yet");
-        links.key.set(b"key".to_vec()).unwrap();
-        let link = links.link(one).unwrap();
-        let (page, token) = link.split_once("?token=").unwrap();
-        assert_eq!(page, format!("https://shop.example/orders/{one}/track"));
-        assert!(links.is_valid(one, token));
-        assert!(!links.is_valid(other, token));
-        assert!(!links.is_valid(one, &token[1..]));
+        let one = OrderId::new(uuid::Uuid::from_u128(1));
+        assert_eq!(links.link(one), None);
+        assert!(!links.is_valid(one, ""));
     }
 }

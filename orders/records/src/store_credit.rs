@@ -5,7 +5,7 @@
 //! refund that staff repeat after a restore has another one.
 
 use orders_api::StoreCredit;
-use orders_db::{Connections, within};
+use orders_db::{Connections, Keys, within};
 use orders_pricing::Id;
 use serde::Deserialize;
 use serde_json::json;
@@ -17,7 +17,7 @@ use time::OffsetDateTime;
 use uuid::{Uuid, Version};
 
 use crate::{
-    gift_cards::{TEST_CODE, code_of, id_of},
+    gift_cards::{TEST_CODE, code_of, code_of_card, id_of},
     state::MAX_TRANSITIONS,
 };
 
@@ -51,15 +51,19 @@ impl Origin {
         }
     }
 
-    /// With a `secret`, it has the code.
+    fn code_of_card(self, id: &str, number: i32, keys: &Keys) -> Option<String> {
+        code_of_card(id, keys, |key| self.code(number, key))
+    }
+
+    /// With `keys`, it has the code.
     pub(crate) fn shown(
         self,
         card: &CreditCard,
         amount: Money,
-        secret: Option<&[u8]>,
+        keys: Option<&Keys>,
     ) -> StoreCredit {
         let mut credit = StoreCredit::new(card.id.as_str().to_owned(), amount);
-        credit.code = secret.map(|secret| self.code(card.number, secret));
+        credit.code = keys.and_then(|keys| self.code_of_card(card.id.as_str(), card.number, keys));
         credit
     }
 
@@ -67,11 +71,11 @@ impl Origin {
     pub(crate) async fn issue(
         self,
         sql: &mut PgConnection,
+        keys: &Keys,
         (number, version): (i32, i32),
         balance: Money,
     ) -> sqlx::Result<CreditCard> {
-        let secret = sqlx::query_scalar::<_, Vec<u8>>("select key from link_key");
-        let id = id_of(&self.code(number, &secret.fetch_one(&mut *sql).await?));
+        let id = id_of(&self.code(number, keys.current()?));
         let currency = balance.currency();
         let insert = sqlx::query(
             "insert into gift_card (id, currency, amount, command, credit_order, credit_number, credit_version)
@@ -145,19 +149,22 @@ pub(crate) async fn restore(
         return Ok(());
     }
     let order = masked(command, card);
-    let find = sqlx::query_as::<_, (String, bool, Vec<u8>)>(
-        "select currency::text, is_test, (select key from link_key) from shop_order
+    let find = sqlx::query_as::<_, (String, bool)>(
+        "select currency::text, is_test from shop_order
          where id = $1 and not exists (select from gift_card where id = $2)",
     );
     let find = find.bind(order).bind(card).fetch_optional(sql);
-    let Some((currency, is_test, secret)) = within(find).await? else {
+    let Some((currency, is_test)) = within(find).await? else {
         return Ok(());
     };
     let origin = Origin {
         order: OrderId::new(order),
         is_test,
     };
-    let is_card = |number: &i32| id_of(&origin.code(*number, &secret)).as_str() == card;
+    let keys = within(sql.keys()).await?;
+    // Without the key, the card would silently stay lost.
+    keys.current()?;
+    let is_card = |number: &i32| origin.code_of_card(card, *number, &keys).is_some();
     let Some(number) = (0..MAX_TRANSITIONS).find(is_card) else {
         return Ok(());
     };

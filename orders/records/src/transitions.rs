@@ -17,7 +17,7 @@ use std::collections::BTreeSet;
 
 use catalog_api::Supply;
 use orders_api::{Contact, Standing, TIME_LIMIT, UnitsOf, Wait, Withdrawal};
-use orders_db::{DatabaseError, within};
+use orders_db::{Connections, DatabaseError, within};
 use orders_outbox::{Units, UnitsAt};
 use orders_pricing::gift_card_of;
 use serde::{Deserialize, Serialize};
@@ -187,7 +187,14 @@ impl StateStore {
     ) -> Decided<OrderAggregate> {
         let decided = within(async {
             let mut transaction = self.sql.begin().await?;
-            let decided = decide(&mut transaction, request, uncovered, can_read_provider).await?;
+            let decided = decide(
+                &mut transaction,
+                &self.sql,
+                request,
+                uncovered,
+                can_read_provider,
+            )
+            .await?;
             // A commit also releases the lock of an order that did not change.
             transaction.commit().await?;
             Ok(decided)
@@ -464,6 +471,7 @@ async fn put_uncovered_first(
 
 async fn decide(
     sql: &mut PgConnection,
+    pool: &Connections,
     request: &TransitionRequest,
     uncovered: &[UnitsAt],
     can_read_provider: bool,
@@ -515,7 +523,7 @@ async fn decide(
                 Box::pin(recorded).await?;
             }
             put_uncovered_first(sql, &mut aggregate, &change, uncovered).await?;
-            Box::pin(aggregate.issue_credit(sql, &change)).await?;
+            Box::pin(aggregate.issue_credit(sql, pool, &change)).await?;
             record_steps(sql, request, &mut aggregate, change, &fingerprint, None).await?;
             Ok(Ok(aggregate))
         }

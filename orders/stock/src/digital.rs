@@ -73,13 +73,8 @@ impl Digital {
                     good.codes = key::of_order(&self.sql, order.id, owned.sku).await?;
                 }
                 Supply::GiftCard => {
-                    // No card has the code of another secret.
-                    let secret = self.links.secret().ok_or(DatabaseError::Unavailable)?;
-                    let code = |nth| {
-                        let request = gift_cards::sale(order.id, owned.sku, nth);
-                        gift_cards::code_of(&request, secret)
-                    };
-                    good.codes = (0..owned.units).map(code).collect();
+                    good.codes =
+                        gift_cards::sold_codes(&self.sql, order.id, owned.sku, owned.units).await?;
                     good.balance = Some(owned.unit_price);
                 }
                 Supply::Counted | Supply::OnOrder => {}

@@ -87,6 +87,7 @@ mod sandbox;
 mod schemas;
 mod seller_money;
 mod settings;
+mod shop_key;
 mod shop_provider;
 mod sign_in;
 mod silence;

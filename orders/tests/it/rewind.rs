@@ -88,7 +88,7 @@ pub(crate) async fn reconcile(running: &Running) {
 
 fn resume(running: &Running, arguments: &[&str]) -> (Option<i32>, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_orders"));
-    command.arg("resume").args(arguments);
+    command.args(["resume", "--list-orders"]).args(arguments);
     let done = command
         .env("DATABASE_URL", &running.database_url)
         .output()

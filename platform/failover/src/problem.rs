@@ -9,6 +9,7 @@ const MAX_DETAIL_CHARS: usize = 300;
 
 pub(super) const NO_LEADER: &str = "no_leader";
 const JOB: &str = "job:";
+const BUCKET: &str = "bucket";
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -52,6 +53,16 @@ impl ShopProblem {
 
     pub fn inventory_full(detail: impl fmt::Display) -> Self {
         Self::stopping_sales("inventory_full", detail, "disk-full")
+    }
+
+    /// The copy of the shop away from its machines is missing, or lacks something.
+    pub fn of_bucket(detail: impl fmt::Display) -> Self {
+        let effect = "the loss of all machines would lose data";
+        Self::new(BUCKET, effect, detail, "backup-missing")
+    }
+
+    pub fn is_of_bucket(&self) -> bool {
+        self.code == BUCKET
     }
 
     pub fn failing_job(name: &str, consequence: &str, error: &str, runbook: &str) -> Self {

@@ -7,6 +7,7 @@ mod admin_token;
 pub mod audit;
 pub mod batch;
 pub mod check_ready;
+mod cipher;
 pub mod client_address;
 mod closed_output;
 mod connections;
@@ -32,6 +33,8 @@ mod readiness;
 #[cfg(feature = "redis")]
 mod redis_connection;
 mod request_metrics;
+#[cfg(feature = "database")]
+pub mod restore;
 mod serve;
 mod shutdown;
 mod spans;
@@ -44,6 +47,7 @@ mod writes;
 
 pub use admin::install_metrics;
 pub use admin_token::AdminToken;
+pub use cipher::Cipher;
 pub use closed_output::{command_output, end_with_closed_output};
 pub use connections::{
     HttpService, PortAccess, RemoteAddress, routed, serve_connections, serve_routes,

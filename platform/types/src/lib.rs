@@ -16,6 +16,7 @@ mod page;
 mod problem;
 mod quantity;
 mod region;
+mod restore_check;
 mod seller;
 mod sku;
 mod text;
@@ -31,6 +32,7 @@ pub use page::{DEFAULT_PAGE_LIMIT, MAX_PAGE_LIMIT, Page};
 pub use problem::{FieldError, InvalidParam, Problem, ProblemType};
 pub use quantity::{MAX_QUANTITY, Quantity, QuantityError};
 pub use region::{InvalidName, LocationId, Region};
+pub use restore_check::RestoreCheck;
 pub use seller::{InvalidSellerId, SELLER_PREFIX, SellerId};
 pub use sku::{
     COUPON_PREFIX, GIFT_CARD_PREFIX, INVENTORY_TEST_PREFIX, InvalidSku, MAX_SKU_BYTES, Sku,

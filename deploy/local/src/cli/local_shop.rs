@@ -96,6 +96,7 @@ impl LocalShop {
                 variables.push(("SHOP_URL", settings.shop.url.clone()));
                 variables.push(("ADMIN_URL", settings.admin.url.clone()));
                 variables.extend(settings.payment_variables(&self.secrets));
+                variables.extend(settings.secret_variable());
             }
             // A mistake there must not keep an operator from the stores during an incident.
             Some(Err(error)) => step(

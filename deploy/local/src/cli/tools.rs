@@ -84,7 +84,7 @@ const SITE: Group = Group {
     variables: &[],
 };
 
-const GROUPS: [Group; 7] = [
+const GROUPS: [Group; 8] = [
     DATABASE,
     ENDPOINTS,
     INVENTORY,
@@ -93,6 +93,10 @@ const GROUPS: [Group; 7] = [
     Group {
         flags: &["--shop-url"],
         variables: &["SHOP_URL"],
+    },
+    Group {
+        flags: &["--shop-secret"],
+        variables: &["SHOP_SECRET"],
     },
     Group {
         flags: &["--admin-url"],

@@ -122,7 +122,7 @@ impl Up {
     fn spec(&self) -> anyhow::Result<Spec> {
         if let Some(settings) = real_shop::find(&self.dir()?, self.settings.as_deref())? {
             self.refuse_flags_of_demo(&settings)?;
-            return Ok(real_shop::spec(settings)?);
+            return Ok(real_shop::spec(real_shop::with_secret(settings)?)?);
         }
         let mut spec = Spec::read(self.topology.as_deref())?;
         if self.plaintext {

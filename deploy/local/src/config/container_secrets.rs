@@ -10,7 +10,7 @@ use dev_ca::DevCa;
 use crate::config::{
     secrets::{Secrets, TokenKeys, write_private},
     settings::{
-        Https, Settings,
+        Https, OffSite, Settings,
         variables::{Host, PublicEdge},
     },
 };
@@ -148,9 +148,12 @@ pub(crate) fn write_settings(directory: &Path, settings: &Settings) -> anyhow::R
         .partition(is_about_proxies);
     edge.extend(of(ProcessKind::Admin).into_iter().filter(is_about_proxies));
     https.extend(settings.https_variables(&public));
+    let mut admin = of(ProcessKind::Admin);
+    let stays_local = matches!(settings.backups.off_site, OffSite::Undecided);
+    admin.push(("BACKUPS_STAY_LOCAL", stays_local.to_string()));
     for (file, variables) in [
         ("accounts/environment", of(ProcessKind::Accounts)),
-        ("admin/environment", of(ProcessKind::Admin)),
+        ("admin/environment", admin),
         ("catalog/environment", of(ProcessKind::Catalog)),
         ("edge/environment", edge),
         ("edge/https", https),

@@ -10,14 +10,17 @@ use std::{
     collections::BTreeMap,
     fmt::{self, Display},
     fs,
+    io::Write,
     net::{Ipv4Addr, SocketAddr},
     path::{Path, PathBuf},
 };
 
+use anyhow::{Context, ensure};
 use lettre::message::Mailbox;
 use storefront_tls::PublicTls;
 use storefront_types::Country;
 
+use super::secrets::fresh;
 pub(crate) use bucket::{BUCKET, Bucket, KEY, OffSite};
 use file::File;
 pub(crate) use file::{Mistakes, quote};
@@ -45,6 +48,8 @@ const OF_COMPOSE: [&str; 15] = [
     "US_URL",
 ];
 
+pub(crate) const SECRET: &str = "SHOP_SECRET";
+
 /// Two weeks of daily backups.
 const BACKUP_KEEP: usize = 14;
 
@@ -64,6 +69,8 @@ pub(crate) struct Settings {
     country: Option<Country>,
     pub(crate) shop: Origin,
     pub(crate) admin: Origin,
+    /// The newest first, separated by commas.
+    secret: Option<String>,
     pub(crate) https: Https,
     trusted_proxies: Option<String>,
     pub(crate) smtp_url: String,
@@ -302,6 +309,7 @@ impl Settings {
                 file.refuse("ADMIN_URL", "needs the same port as SHOP_URL");
             }
         }
+        let secret = file.optional(SECRET, values::shop_secrets);
         let trusted_proxies = file.optional("TRUSTED_PROXIES", values::networks);
         let smtp_url = file.required("SMTP_URL", values::smtp_url);
         let smtp_connections = file.optional("SMTP_CONNECTIONS", values::concurrency(2));
@@ -319,12 +327,17 @@ impl Settings {
         });
         if platform == Platform::Compose {
             file.refuse_unused(
-                &["MACHINES", "BACKUP_AGE_KEY", BUCKET],
+                &["MACHINES", "BACKUP_AGE_KEY"],
                 "has no effect with Compose",
             );
         }
         let recipients = file.optional("BACKUP_AGE_KEY", values::age_recipients);
         let off_site = OffSite::take(file);
+        if platform == Platform::Compose && off_site.bucket().is_some() {
+            let advice =
+                "can only be none with Compose. Copy BACKUP_DIR to another machine yourself";
+            file.refuse(BUCKET, advice);
+        }
         let machines = file.optional("MACHINES", machines::parse);
         if machines.is_some() && matches!(https, Some(Https::Proxy { .. })) {
             let advice = "must be acme or files with MACHINES. Name a CDN in TRUSTED_PROXIES";
@@ -337,6 +350,7 @@ impl Settings {
             country,
             shop: shop?,
             admin: admin?,
+            secret,
             https: https?,
             trusted_proxies,
             smtp_url: smtp_url?,
@@ -357,6 +371,20 @@ impl Settings {
 
     pub(crate) fn has_line(&self, name: &str) -> bool {
         self.lines.contains_key(name)
+    }
+
+    /// Appends a setting with a new random value to the file, and returns that value.
+    pub(crate) fn add_random(&self, name: &str) -> anyhow::Result<String> {
+        let path = self.path.display();
+        ensure!(!self.has_line(name), "delete the empty {name} in {path}");
+        let value = fresh()?;
+        let append = || {
+            let mut file = fs::OpenOptions::new().append(true).open(&self.path)?;
+            writeln!(file, "\n{name}={value}")?;
+            file.sync_all()
+        };
+        append().with_context(|| format!("cannot write {path}"))?;
+        Ok(value)
     }
 
     /// A mistake that shows only on this machine, or with this shop's data.

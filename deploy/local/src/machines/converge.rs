@@ -33,7 +33,7 @@ use super::{
 use crate::{
     config::{packaged, settings::Settings, topology_dir::remove, wiring::Port},
     launcher::{build::Programs, show::step, stores::names_in},
-    operate::{backup::INVENTORYCTL, region::Shop, restore},
+    operate::{region::Shop, restore},
 };
 
 /// A service may have to migrate its database from another continent.
@@ -319,7 +319,7 @@ impl Converge<'_> {
     fn fill(&mut self, origin: Origin) -> anyhow::Result<()> {
         // Patroni reports the role a moment before PostgreSQL accepts writes.
         system::wait(READY_LIMIT, || postgres::set_roles(self.machine))?;
-        let programs = Programs::build(&["orders", INVENTORYCTL], false)?;
+        let programs = Programs::build(&restore::PROGRAMS, false)?;
         let backup = match (origin, self.backup) {
             (Origin::Empty, _) => None,
             (Origin::Packaged, _) => Some(first_data::close_packaged_shop(&programs)?),
@@ -330,7 +330,9 @@ impl Converge<'_> {
         };
         let mut variables = Vec::new();
         match &backup {
-            Some(backup) => first_data::restore(self.machine, &programs, backup)?,
+            Some(backup) => {
+                first_data::restore(self.machine, &programs, backup, origin == Origin::Packaged)?
+            }
             None => variables.extend([
                 ("BOOTSTRAP", "true".to_owned()),
                 ("PEERS", first_data::peers(self.machine)),

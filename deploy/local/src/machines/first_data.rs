@@ -142,11 +142,16 @@ pub(super) fn peers(machine: &Machine) -> String {
 }
 
 /// Replaces what an earlier attempt has written. No service has run on it.
-pub(super) fn restore(machine: &Machine, programs: &Programs, backup: &Path) -> anyhow::Result<()> {
+pub(super) fn restore(
+    machine: &Machine,
+    programs: &Programs,
+    backup: &Path,
+    nothing_lost: bool,
+) -> anyhow::Result<()> {
     let topology = machine.topology();
     postgres::drop_databases()?;
     postgres::set_roles(machine)?;
-    restore::fill_databases(&topology, backup)?;
+    restore::fill_databases(&topology, programs, backup, nothing_lost)?;
 
     step("Restoring", "images and the inventory");
     restore::unpack_images(backup, &layout::images())?;

@@ -26,24 +26,17 @@ use contents::Contents;
 pub(crate) use fetch::{CERTIFICATES, Wanted, fetch_settings};
 pub(crate) use keeper::{Keeper, PASS_INTERVAL, Primary};
 
-const RUNBOOK: &str = "backup-missing";
-
 /// Has what the keeper's last pass has found wrong, or nothing.
 const PROBLEM_FILE: &str = "archive-problem";
 
 /// A pass can upload a large snapshot.
 const MAX_PASS_TIME: Duration = Duration::from_secs(30 * 60);
 
-fn listed(detail: impl std::fmt::Display) -> ShopProblem {
-    let effect = "the loss of all machines would lose data";
-    ShopProblem::new("bucket", effect, detail, RUNBOOK)
-}
-
 /// What is known without a request to the bucket. `folder` is that of the keeper, if it works here.
 pub(crate) fn known_problem(settings: &Settings, folder: Option<&Path>) -> Option<ShopProblem> {
     let file = match &settings.backups.off_site {
         OffSite::Undecided => {
-            return Some(listed(
+            return Some(ShopProblem::of_bucket(
                 "no backup leaves the shop's machines. Set BACKUP_BUCKET",
             ));
         }
@@ -52,10 +45,12 @@ pub(crate) fn known_problem(settings: &Settings, folder: Option<&Path>) -> Optio
     };
     let age = || file.metadata().ok()?.modified().ok()?.elapsed().ok();
     if age().is_none_or(|age| age > MAX_PASS_TIME) {
-        return Some(listed("the shop has not checked its archive"));
+        return Some(ShopProblem::of_bucket(
+            "the shop has not checked its archive",
+        ));
     }
     let text = fs::read_to_string(&file).unwrap_or_else(|error| error.to_string());
-    (!text.is_empty()).then(|| listed(text))
+    (!text.is_empty()).then(|| ShopProblem::of_bucket(text))
 }
 
 /// Asks the bucket how much would be lost now. `running` has the stanza and the shop.
@@ -79,7 +74,7 @@ pub(crate) fn check(
         return Err(known);
     }
     let judged = contents.and_then(|contents| contents.judge());
-    judged.map_err(|error| anyhow!("{}", listed(format_args!("{error:#}"))))
+    judged.map_err(|error| anyhow!("{}", ShopProblem::of_bucket(format_args!("{error:#}"))))
 }
 
 /// Fails unless the shop could archive.

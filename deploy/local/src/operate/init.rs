@@ -15,6 +15,7 @@ use storefront_types::Country;
 use crate::{
     config::{
         packaged,
+        secrets::fresh,
         settings::{TEMPLATE, country, origin, quote},
     },
     launcher::show::say,
@@ -118,6 +119,7 @@ impl Init {
                 self.country.as_ref().map_or("", Country::as_str),
             )
             .replace("{backups}", backups)
+            .replace("{secret}", &fresh()?)
             .replace("{name}", &name))
     }
 }

@@ -15,7 +15,7 @@ use crate::{
     config::{
         packaged,
         secrets::write_private,
-        settings::{self, Https, Mistakes, Platform, Settings},
+        settings::{self, Https, Mistakes, Platform, SECRET, Settings},
         topology::{Payments, Spec},
         topology_dir::TopologyDir,
     },
@@ -62,6 +62,22 @@ pub(crate) fn find(dir: &TopologyDir, given: Option<&Path>) -> Result<Option<Set
     let file = given.map(Path::to_owned).or_else(last).or_else(default);
     file.map(|file| Settings::read(&file, Platform::Launcher))
         .transpose()
+}
+
+/// Gives older settings their secret. If that fails, `orders` lists the problem.
+pub(crate) fn with_secret(settings: Settings) -> Result<Settings, Mistakes> {
+    let has_none = settings.secret_variable().is_none() && settings.machines.is_empty();
+    if !has_none || settings.add_random(SECRET).is_err() {
+        return Ok(settings);
+    }
+    let path = settings.path.display();
+    step(
+        "Added",
+        format_args!(
+            "{SECRET} to {path}. A restore needs it, so keep a copy of that file elsewhere"
+        ),
+    );
+    Settings::read(&settings.path, Platform::Launcher)
 }
 
 pub(crate) fn spec(settings: Settings) -> Result<Spec, Mistakes> {

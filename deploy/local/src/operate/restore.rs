@@ -27,11 +27,15 @@ use crate::{
         archive::{CERTIFICATES, Wanted},
         backup::{self, IMAGE_ARCHIVE, INVENTORYCTL, SNAPSHOT, TIME},
         real_shop::{self, MARK},
+        resume::GRANTING,
     },
 };
 
 /// `orders reconcile` has listed orders that need a look.
 const NEEDS_A_LOOK: i32 = 4;
+
+/// What a restore runs beside the stores.
+pub(crate) const PROGRAMS: [&str; 4] = ["accounts", "notifications", "orders", INVENTORYCTL];
 
 pub(crate) fn run(
     dir: &TopologyDir,
@@ -47,7 +51,7 @@ pub(crate) fn run(
     install_servers(&spec)?;
     let opened = wanted.open(&home())?;
     let backup = &opened.folder;
-    let programs = Programs::build(&["inventory-raft", "orders", INVENTORYCTL], false)?;
+    let programs = Programs::build(&[&["inventory-raft"][..], &PROGRAMS].concat(), false)?;
     real_shop::rename_demo(dir)?;
     dir.make()?;
     let _lock = dir.lock()?;
@@ -137,7 +141,12 @@ fn fill(
     nothing_lost: bool,
 ) -> anyhow::Result<()> {
     supervisor.start_postgres()?;
-    fill_databases(&supervisor.topology(), backup)?;
+    fill_databases(
+        &supervisor.topology(),
+        supervisor.programs(),
+        backup,
+        nothing_lost,
+    )?;
     if !only_databases {
         fill_other_stores(supervisor, &spec.regions[0].name, backup, nothing_lost)?;
         backup::adopt(backup, supervisor.dir())?;
@@ -145,12 +154,22 @@ fn fill(
     supervisor.record_data()
 }
 
-pub(crate) fn fill_databases(topology: &Topology, backup: &Path) -> anyhow::Result<()> {
+pub(crate) fn fill_databases(
+    topology: &Topology,
+    programs: &Programs,
+    backup: &Path,
+    nothing_lost: bool,
+) -> anyhow::Result<()> {
     for (name, url) in &topology.databases {
         step("Restoring", format_args!("the database {name}"));
         let mut restore = backup::postgres("pg_restore", url)?;
         restore.args(["--exit-on-error", "--no-owner"]);
         backup::run(restore.arg(backup.join(format!("{name}.dump"))), 0)?;
+        if GRANTING.contains(&name.as_str()) {
+            let mut restored = Command::new(programs.path(name));
+            restored.arg("restored").env("DATABASE_URL", url);
+            backup::run(restored.args(nothing_lost.then_some("--nothing-lost")), 0)?;
+        }
     }
     Ok(())
 }
@@ -218,7 +237,7 @@ pub(crate) fn reconcile(
     say(backup::run(&mut reconcile, NEEDS_A_LOOK)?.trim_end());
     if !nothing_lost {
         say(format_args!(
-            "No store knows what happened after the backup. So sales, gift cards, invoice numbers and licence keys are on hold. Once the shop runs, `{} resume` says how to end that",
+            "No store knows what happened after the backup. So sales, gift cards, staff, API keys, subscribers and webhooks are closed. Once the shop runs, `{} resume` says how to open them",
             launcher()
         ));
     }

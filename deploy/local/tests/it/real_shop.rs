@@ -244,7 +244,9 @@ pub(crate) async fn opens_a_shop(program: &Path) {
         said.contains("no store knows what happened").then_some(())
     })
     .await;
-    user.succeeds("resume --skip-numbers 10");
+    browser.is_closed_out();
+    user.fails("resume --skip-numbers 10", 4, "--checked staff");
+    user.succeeds("resume --skip-numbers 10 --checked all");
     user.is_healthy().await;
     browser.sign_in_again();
     browser.finds_the_sale(&order);

@@ -112,6 +112,9 @@ impl App {
         }
         for entry in &mut detail.history {
             if entry.change["breakdown"]["to_store_credit"].is_i64() {
+                // The message waits while this instance lacks the secret.
+                let has_key = within(async { self.sql.keys().await?.current().map(drop) });
+                has_key.await.map_err(database_failed)?;
                 let cards = aggregate.store_credit_of(entry.version, &self.links);
                 entry.change["store_credit"] = json!(cards);
             }

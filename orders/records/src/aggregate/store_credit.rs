@@ -1,6 +1,7 @@
 //! The store credit and the exchanges of an order.
 
 use orders_api::{HistoryEntry, Refund, RefundState, StoreCredit};
+use orders_db::Connections;
 use orders_pricing::Id;
 use serde::Deserialize;
 use sqlx::PgConnection;
@@ -57,8 +58,8 @@ impl OrderAggregate {
         links: Option<&OrderLinks>,
     ) -> Vec<StoreCredit> {
         let origin = self.origin();
-        let secret = links.and_then(OrderLinks::secret);
-        let shown = cards.map(|card| origin.shown(card, self.balance_of(card), secret));
+        let keys = links.and_then(OrderLinks::keys);
+        let shown = cards.map(|card| origin.shown(card, self.balance_of(card), keys.as_deref()));
         shown.collect()
     }
 
@@ -95,6 +96,7 @@ impl OrderAggregate {
     pub(crate) async fn issue_credit(
         &mut self,
         sql: &mut PgConnection,
+        pool: &Connections,
         change: &Change,
     ) -> sqlx::Result<()> {
         let version = self.state.version + 1;
@@ -108,7 +110,8 @@ impl OrderAggregate {
             let number = self.credit_cards.last().map_or(0, |last| last.number + 1);
             let place = (number, version);
             let balance = Money::new(amount, self.priced.quote.currency);
-            let card = self.origin().issue(sql, place, balance).await?;
+            let keys = pool.keys().await?;
+            let card = self.origin().issue(sql, &keys, place, balance).await?;
             self.credit_cards.push(card);
         }
         Ok(())

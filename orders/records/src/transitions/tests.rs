@@ -110,7 +110,14 @@ async fn a_capture_waits_for_the_lock_and_yields_to_the_change_of_its_holder() {
     let id = card_order(&states, 1).await;
     let order = read(&states, id).await;
     let mut holder = states.sql.begin().await.unwrap();
-    let cancelled = decide(&mut holder, &by_staff(id, Command::Cancel), &[], false).await;
+    let cancelled = decide(
+        &mut holder,
+        &states.sql,
+        &by_staff(id, Command::Cancel),
+        &[],
+        false,
+    )
+    .await;
     cancelled.unwrap().unwrap();
     let commit = async {
         // Without a transaction id, the capture does not hold back the outbox.

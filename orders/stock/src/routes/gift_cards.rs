@@ -99,6 +99,7 @@ pub(crate) async fn issue(
     let issued = gift_cards::issue(&app.sql, &format!("{staff} {key}"), balance, is_test)
         .await
         .map_err(database_failed)?;
+    let issued = issued.and_then(|(id, code)| Some((id, code?)));
     let (id, code) = issued.ok_or_else(|| {
         let detail = messages::gift_card_key_reused();
         ProblemResponse::from(Problem::new(ProblemType::IdempotencyKeyReused).detail(detail))

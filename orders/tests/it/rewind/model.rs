@@ -349,10 +349,14 @@ async fn after_a_loss_in_both_stores_the_shop_waits_for_an_operator() {
         );
     }
 
-    let numbers = ["--skip-numbers", "100"];
-    assert_eq!(resume(running, &numbers).0, Some(4), "the keys are open");
-    let decision = [&numbers[..], &["--skip-keys", "24", "--block-gift-cards"]].concat();
-    assert_eq!(resume(running, &decision).0, Some(0));
+    let decisions = ["--skip-keys=24", "--block-gift-cards", "--checked=stock"];
+    for missing in decisions {
+        let mut flags = vec!["--skip-numbers=100"];
+        flags.extend(decisions.iter().filter(|flag| **flag != missing));
+        assert_eq!(resume(running, &flags).0, Some(4), "without {missing}");
+    }
+    let flags = [&["--skip-numbers=100"][..], &decisions].concat();
+    assert_eq!(resume(running, &flags).0, Some(0));
     world.repeats_no_number(&before).await;
     for (card, _) in &world.cards {
         let sku = format!("giftcard:{card}").parse().unwrap();

@@ -17,7 +17,6 @@ use axum::{
 use http::HeaderMap;
 use http_body_util::{BodyExt, Limited};
 use hyper::body::Frame;
-use ring::aead::{Aad, CHACHA20_POLY1305, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use serde::{Deserialize, Serialize};
 use storefront_token::{Kind, Verifier, bearer};
 use storefront_types::{Message, Problem, ProblemType};
@@ -31,7 +30,7 @@ use super::{
     messages,
 };
 use crate::{
-    ProblemResponse, Staff,
+    Cipher, ProblemResponse, Staff,
     batch::Reply,
     database::{Attempt, Pool, error_response},
 };
@@ -88,7 +87,7 @@ impl Replays {
             return Ok(next.run(request).await);
         };
         let name = format!("{caller} {} {key}", request.uri().path());
-        let cipher = Cipher::new(&self.secret, &name).ok_or(ProblemType::Internal)?;
+        let cipher = Cipher::new(&self.secret, &name);
         let attempt = Attempt {
             request: blake3::derive_key("storefront idempotent request", name.as_bytes()),
             id: Uuid::new_v4(),
@@ -106,7 +105,9 @@ impl Replays {
                 }
                 Taken::Interrupted => return Err(reused(messages::response_lost())),
                 Taken::Finished(sealed) => {
+                    // This fails after a change of the service's secret.
                     let first = cipher.open(sealed);
+                    let first = first.and_then(|text| serde_json::from_slice::<First>(&text).ok());
                     let first = first.ok_or_else(|| reused(messages::response_lost()))?;
                     return first.replay(request, &fingerprint).await;
                 }
@@ -134,7 +135,10 @@ impl Replays {
             fingerprint: fingerprint.value(),
             response: response.clone().into(),
         };
-        let sealed = cipher.seal(&first).ok_or(ProblemType::Internal)?;
+        let text = serde_json::to_vec(&first).ok();
+        let sealed = text
+            .and_then(|text| cipher.seal(text))
+            .ok_or(ProblemType::Internal)?;
         if let Err(error) = claim.finish(sealed).await {
             tracing::warn!(%error, "cannot store a response for its idempotency key");
         }
@@ -213,34 +217,5 @@ impl First {
         }
         let response = response.body(Body::from(self.response.body));
         Ok(response.map_err(|_| ProblemType::Internal)?)
-    }
-}
-
-/// Encrypts the response of one request. The nonce stands before the ciphertext.
-struct Cipher(LessSafeKey);
-
-impl Cipher {
-    fn new(secret: &[u8; 32], name: &str) -> Option<Self> {
-        let key = blake3::keyed_hash(secret, name.as_bytes());
-        let key = UnboundKey::new(&CHACHA20_POLY1305, key.as_bytes()).ok()?;
-        Some(Self(LessSafeKey::new(key)))
-    }
-
-    fn seal(&self, first: &First) -> Option<Vec<u8>> {
-        let random: [u8; NONCE_LEN] = rand::random();
-        let nonce = Nonce::assume_unique_for_key(random);
-        let mut text = serde_json::to_vec(first).ok()?;
-        self.0
-            .seal_in_place_append_tag(nonce, Aad::empty(), &mut text)
-            .ok()?;
-        Some([random.as_slice(), text.as_slice()].concat())
-    }
-
-    /// Fails after a change of the service's secret.
-    fn open(&self, mut sealed: Vec<u8>) -> Option<First> {
-        let (nonce, text) = sealed.split_first_chunk_mut::<NONCE_LEN>()?;
-        let nonce = Nonce::assume_unique_for_key(*nonce);
-        let text = self.0.open_in_place(nonce, Aad::empty(), text).ok()?;
-        serde_json::from_slice(text).ok()
     }
 }

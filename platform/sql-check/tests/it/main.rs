@@ -108,7 +108,11 @@ async fn all_fixed_sql_matches_the_schema() {
         let imports = imports
             .iter()
             .filter(|_| ["accounts", "orders"].contains(&name));
-        for query in queries_of(name).iter().chain(&shared).chain(imports) {
+        let has_holds = ["accounts", "notifications"].contains(&name);
+        let shared = shared
+            .iter()
+            .filter(|query| has_holds || !query.location.contains("restore.rs"));
+        for query in queries_of(name).iter().chain(shared).chain(imports) {
             if let Err(error) = check(&mut sql, query).await {
                 errors.push(format!("{name}: {}: {error}", query.location));
             }

@@ -15,6 +15,9 @@ use url::{Host, Url};
 /// `orders` refuses shorter webhook secrets. Those of Stripe, and its keys, have more than 30.
 const MIN_SECRET_BYTES: usize = 16;
 
+/// `orders` refuses a shorter one.
+const MIN_SHOP_SECRET_CHARS: usize = 32;
+
 /// The public URL of the storefront or of the dashboard.
 #[derive(Clone, Debug)]
 pub(crate) struct Origin {
@@ -28,6 +31,14 @@ pub(crate) struct Origin {
 pub(crate) fn country(text: &str) -> Result<Country, String> {
     texts::term::country(text)
         .map_err(|error| format!("must be a country, such as US or GB: {}", error.message()))
+}
+
+pub(super) fn shop_secrets(text: &str) -> Result<String, String> {
+    let is_random = |secret: &str| secret.trim().len() >= MIN_SHOP_SECRET_CHARS;
+    match text.split(',').all(is_random) {
+        true => Ok(text.to_owned()),
+        false => Err("is too short; use the output of `openssl rand -hex 32`".to_owned()),
+    }
 }
 
 pub(crate) fn origin(text: &str) -> Result<Origin, String> {

@@ -4,7 +4,7 @@ use std::{net::SocketAddr, path::Path};
 
 use deploy_api::ProcessKind;
 
-use super::{Https, Settings};
+use super::{Https, SECRET, Settings};
 use crate::config::secrets::write_private;
 
 pub(crate) type Variables = Vec<(&'static str, String)>;
@@ -81,11 +81,17 @@ impl Settings {
             }
             (ProcessKind::Orders, _) => {
                 variables.push(("REQUIRE_COUNTRY", "true".to_owned()));
+                variables.push(("REQUIRE_SHOP_SECRET", "true".to_owned()));
+                variables.extend(self.secret_variable());
                 variables.extend(self.payment_variables(host.secrets));
             }
             _ => {}
         }
         variables
+    }
+
+    pub(crate) fn secret_variable(&self) -> Option<(&'static str, String)> {
+        self.secret.clone().map(|secret| (SECRET, secret))
     }
 
     pub(crate) fn payment_variables(&self, secrets: &Path) -> Variables {

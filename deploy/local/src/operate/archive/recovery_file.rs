@@ -1,18 +1,17 @@
 //! The recovery file: the two settings that find and open the archive.
 
 use std::{
-    fs::{File, OpenOptions, Permissions},
+    fs::{File, Permissions},
     io::{self, Write},
     os::{fd::AsFd, unix::fs::PermissionsExt},
     path::Path,
 };
 
-use anyhow::{Context, ensure};
+use anyhow::Context;
 
 use crate::{
     config::{
         repository::Repository,
-        secrets::fresh,
         settings::{BUCKET, KEY, Settings, quote, read_bucket},
     },
     launcher::show::step,
@@ -38,16 +37,11 @@ pub(crate) fn print(settings: &Settings) -> anyhow::Result<u8> {
     let bucket = bucket.ok_or_else(|| settings.mistake(BUCKET, "needs the URL of a bucket"))?;
     let mut key = bucket.cipher_key.clone();
     if key.is_empty() {
-        let path = settings.path.display();
-        ensure!(!settings.has_line(KEY), "delete the empty {KEY} in {path}");
-        key = fresh()?;
-        let append = || {
-            let mut file = OpenOptions::new().append(true).open(&settings.path)?;
-            writeln!(file, "\n{KEY}={key}")?;
-            file.sync_all()
-        };
-        append().with_context(|| format!("cannot write {path}"))?;
-        step("Added", format_args!("{KEY} to {path}"));
+        key = settings.add_random(KEY)?;
+        step(
+            "Added",
+            format_args!("{KEY} to {}", settings.path.display()),
+        );
     }
     let url = quote(&bucket.url).context("the URL has both kinds of quotes")?;
     let output = File::from(io::stdout().as_fd().try_clone_to_owned()?);

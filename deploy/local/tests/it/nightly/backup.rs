@@ -179,7 +179,19 @@ async fn a_restored_shop_has_the_same_orders_in_both_stores() {
         (Some(0), Some(0)),
         "the second run changes nothing"
     );
-    succeed(beside_orders(&running, "orders").args(["resume", "--skip-numbers", "10"]));
+    succeed(beside_orders(&running, "orders").args([
+        "resume",
+        "--skip-numbers",
+        "10",
+        "--checked",
+        "stock",
+    ]));
+    // Nobody has told `accounts` of this restore.
+    let closed = beside_orders(&running, "accounts")
+        .arg("resume")
+        .env("DATABASE_URL", &databases["accounts"])
+        .output();
+    assert_eq!(closed.unwrap().status.code(), Some(4));
     running
         .start_all_of(
             services

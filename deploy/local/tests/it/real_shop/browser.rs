@@ -150,10 +150,19 @@ impl Browser {
         self.see("[...document.querySelectorAll('td[data-label=Available]')].some((cell) => cell.innerText == '4')");
     }
 
-    pub(super) fn sign_in_again(&mut self) {
+    fn sign_in(&mut self) {
         self.page.send("Network.clearBrowserCookies", json!({}));
         self.page.visit(&format!("{}/sign-in", self.dashboard));
         self.submit(&[], "[data-secret]");
+    }
+
+    pub(super) fn is_closed_out(&mut self) {
+        self.sign_in();
+        self.see("document.body.innerText.includes('restored from a backup')");
+    }
+
+    pub(super) fn sign_in_again(&mut self) {
+        self.sign_in();
         self.see("location.pathname == '/'");
     }
 }

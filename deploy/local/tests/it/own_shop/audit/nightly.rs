@@ -38,7 +38,7 @@ const UNCHECKED: &[(&str, &str)] = &[
     (
         "it notes a job's progress or a request's key, and the audit checks the result",
         "*.attempts *.due_at *.done_at *.next_attempt_at *.last_error *.command *.command_key order_transition.fingerprint \
-         order_effect.id order_effect.result category_move coupon_stock discount_use licence_key.receipt provision:delete gift_card.sold_in gift_card.credit_number gift_card.credit_version gift_card.is_active gift_card.suspended_by gift_card.withheld gift_card.claimed \
+         order_effect.id order_effect.result category_move coupon_stock discount_use licence_key.receipt provision:delete gift_card.sold_in gift_card.issued_for gift_card.credit_number gift_card.credit_version gift_card.is_active gift_card.suspended_by gift_card.withheld gift_card.claimed \
          gift_card.claimed_until gift_card.adjustment gift_card.adjustment_units gift_card.adjusted_at incoming_delivery.is_unconfirmed \
          incoming_receipt.request incoming_receipt.settled incoming_receipt.answered_at ledger_account.invoiced_until \
          ledger_account.invoiced_month ledger_account.invoice_after ledger_account.next_transfer_at",
@@ -50,7 +50,7 @@ const UNCHECKED: &[(&str, &str)] = &[
     ),
     (
         "it moves neither money nor units",
-        "accepted_finding applied_migration shop_format audit_entry cart cart_failover contact_hash_key erased_contact guest_link idempotent_request late_write link_guess opened_download order_browser \
+        "accepted_finding applied_migration shop_format shop_key shop_mark audit_entry cart cart_failover contact_hash_key erased_contact guest_link idempotent_request late_write link_guess opened_download order_browser \
          missed_webhook payment_event postcode_guess provider_event provider_event_cursor gift_card.is_from_staff visits_of_quarter",
     ),
     (

@@ -69,7 +69,7 @@ const OF_LAUNCHER: [&str; 22] = [
 ];
 
 /// Each with its exit code, and a part of what it prints. A refusal is one that only the shop knows.
-const WITH_SHOP: [(&str, i32, &str); 44] = [
+const WITH_SHOP: [(&str, i32, &str); 49] = [
     ("status", 0, "orders-eu"),
     ("logs orders", 0, "process starts"),
     ("start orders", 0, "orders-eu already runs"),
@@ -102,7 +102,12 @@ const WITH_SHOP: [(&str, i32, &str); 44] = [
     ("orders outbox forget --sink none", 0, "Nothing to forget"),
     ("orders payment-provider show", 0, "stripe"),
     ("orders reconcile", 0, ""),
+    ("orders replace-key", 1, "SHOP_SECRET is missing"),
     ("orders resume", 0, ""),
+    ("accounts restored --nothing-lost", 0, ""),
+    ("accounts resume", 0, ""),
+    ("notifications restored --nothing-lost", 0, ""),
+    ("notifications resume", 0, ""),
     ("inventoryctl status", 0, "leader"),
     ("inventoryctl alarms", 0, ""),
     ("inventoryctl hash", 0, ""),

@@ -1,3 +1,5 @@
+mod closed;
+
 use std::{fs, os::unix::fs::symlink, path::Path, process::Command};
 
 use deploy_api::ProcessKind;
