@@ -150,8 +150,13 @@ fn apt_get(arguments: &[&str], packages: &[&str]) -> Result<(), InstallError> {
     let output = Command::new("apt-get")
         .args(arguments)
         .stdin(Stdio::null())
-        // Debian's packages start their servers after the installation. RUNLEVEL=1 prevents this.
-        .envs([("DEBIAN_FRONTEND", "noninteractive"), ("RUNLEVEL", "1")])
+        // Debian's packages start their servers after the installation. The last two prevent this,
+        // for init scripts and for systemd.
+        .envs([
+            ("DEBIAN_FRONTEND", "noninteractive"),
+            ("RUNLEVEL", "1"),
+            ("SYSTEMD_OFFLINE", "1"),
+        ])
         .output()
         .map_err(|error| failed(error.to_string()))?;
     if output.status.success() {

@@ -266,6 +266,12 @@ fn with_server(repository: &Repository, primary: &Primary, action: &str) -> Comm
     command
 }
 
+/// A checkpoint writes all changed pages, which takes minutes on a slow disk.
+const CHECKPOINT_TIMEOUTS: [(&str, &str); 2] = [
+    ("PGCONNECT_TIMEOUT", "30"),
+    ("PGOPTIONS", "-c statement_timeout=10min"),
+];
+
 fn back_up(
     repository: &Repository,
     primary: &Primary,
@@ -282,7 +288,8 @@ fn back_up(
         &primary.host,
     ]);
     psql.env("PGPORT", primary.port.to_string())
-        .env("PGPASSWORD", &primary.password);
+        .env("PGPASSWORD", &primary.password)
+        .envs(CHECKPOINT_TIMEOUTS);
     backup::run(psql.env("PGDATABASE", "postgres"), 0).context("the backup cannot begin")?;
     let mut backup = with_server(repository, primary, "backup");
     backup.arg(format!("--type={kind}"));
