@@ -1,4 +1,4 @@
--- Generated from migrations/ (checksum 4dd857c8). Do not edit it.
+-- Generated from migrations/ (checksum 8144806e). Do not edit it.
 
 CREATE TABLE public.link_key (
     is_only boolean DEFAULT true NOT NULL,
@@ -41,9 +41,13 @@ CREATE TABLE public.restore_mark (
     CONSTRAINT restore_mark_is_only_check CHECK (is_only)
 );
 
+CREATE FUNCTION public.has_later_epoch() RETURNS boolean
+    LANGUAGE sql STABLE
+    RETURN (SELECT ((((pg_snapshot_xmax(pg_current_snapshot()))::text)::bigint >> 32) > (((restore_mark.written_by)::text)::bigint >> 32)) FROM public.restore_mark);
+
 CREATE FUNCTION public.is_restored() RETURNS boolean
     LANGUAGE sql STABLE
-    RETURN (EXISTS (SELECT FROM public.restore_mark WHERE (((restore_mark.xmin <> (restore_mark.written_by)::xid) OR (restore_mark.tableoid <> restore_mark.written_to)) AND ((((pg_snapshot_xmax(pg_current_snapshot()))::text)::bigint >> 32) <= (((restore_mark.written_by)::text)::bigint >> 32)))));
+    RETURN ((EXISTS (SELECT FROM public.restore_mark WHERE ((restore_mark.xmin <> (restore_mark.written_by)::xid) OR (restore_mark.tableoid <> restore_mark.written_to)))) AND (NOT public.has_later_epoch()));
 
 CREATE TABLE public.restore_hold (
     kind text NOT NULL,

@@ -23,7 +23,7 @@ CHART = pathlib.Path(__file__).parent
 # The oldest version that Chart.yaml allows, and a new one.
 KUBERNETES = ["1.30", "1.37"]
 # Secrets of the script `secrets`, and those that docs/operate/kubernetes.md lists.
-SECRETS = re.compile(r"(token|guest|shopper|staff)-keys|database-\w+|redis|admin-token|patroni|storefront-ca|smtp|stripe|(edge|admin)-tls|clusters")
+SECRETS = re.compile(r"(token|guest|shopper|staff)-keys|database-\w+|redis|admin-token|shop-secret|patroni|storefront-ca|smtp|stripe|(edge|admin)-tls|clusters")
 EVERYTHING = {"kafka": {"create": True, "consumerNamespaces": ["reports"]}, "ingress": {"enabled": True}, "backup": {"enabled": True}, "seed": {"enabled": True}}
 TLS = {"TLS_CERT": "/secrets/edge-tls/tls.crt", "TLS_KEY": "/secrets/edge-tls/tls.key"}
 MANAGED = {
