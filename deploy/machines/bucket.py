@@ -8,7 +8,16 @@ from functools import partial
 
 import traffic
 import world
-from guide_commands import edit, install, is_healthy, join, machines, primary, quote, reopen
+from guide_commands import (
+    edit,
+    install,
+    is_healthy,
+    join,
+    machines,
+    primary,
+    quote,
+    reopen,
+)
 from lab import AP, EU, REGIONS, SHARED, US, WORLD, Machine, eventually, expect, run
 from runbooks import begin_with_primary_in_eu, release, until_held
 from users import Shop, staff

@@ -15,7 +15,13 @@ use crate::{
 };
 
 /// The programs with commands that act on a shop.
-pub const TOOLS: [&str; 4] = ["accounts", "catalog", "inventoryctl", "orders"];
+pub const TOOLS: [&str; 5] = [
+    "accounts",
+    "catalog",
+    "inventoryctl",
+    "notifications",
+    "orders",
+];
 
 const HELP: [&str; 4] = ["--help", "-h", "--version", "-V"];
 

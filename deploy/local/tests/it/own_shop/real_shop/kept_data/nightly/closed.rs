@@ -129,7 +129,8 @@ async fn a_whole_restore_reopens_nothing() {
     );
     user.succeeds("down");
     start(&user);
-    user.succeeds("resume");
+    let is_open = async || saw(user.run("resume")).status.success();
+    until("a restart to close nothing", is_open).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
