@@ -7,11 +7,12 @@ Run it as root on a test machine with podman, podman-compose and nftables. It ne
     PROGRAMS=FOLDER deploy/docker/test.py [FAULT...]
     PROGRAMS=FOLDER deploy/docker/test.py drills [DRILL...]     runs drills of `chaos` through the site file instead
     PROGRAMS=FOLDER deploy/docker/test.py stores                only checks that a store refuses an emptied volume
+    PROGRAMS=FOLDER deploy/docker/test.py own-shop              only checks the daily backup of a shop with settings
 
 PROGRAMS is a folder with the built programs of the shop. Without it, a container builds them, which needs an image with Rust.
 """
 
-import concurrent.futures, http.client, json, os, pathlib, signal, subprocess, sys, tempfile, threading, time, uuid
+import concurrent.futures, http.client, json, os, pathlib, shutil, signal, subprocess, sys, tempfile, threading, time, urllib.error, urllib.request, uuid
 from collections.abc import Callable
 
 PROJECT = "storefront-test"
@@ -350,6 +351,76 @@ def stores() -> None:
         delete()
 
 
+OWN_SHOP = "SHOP_NAME=Lamps\nSHOP_COUNTRY=US\nSHOP_URL=https://shop.example\nADMIN_URL=https://admin.shop.example\nHTTPS=proxy\nPAYMENTS=none\n"
+OWN_SHOP += f"SMTP_URL=smtp://127.0.0.1:2525\nMAIL_FROM=hello@shop.example\nBACKUP_DIR=backups\nBACKUP_KEEP=1\nSHOP_SECRET={'5' * 64}\n"
+QUICK = "services: {backup-inventory: {environment: {PAUSE: 10s}}, backup-databases: {environment: {PAUSE: 2s}}}"
+WAIT_S = 300
+
+
+def until(what: str, holds: Callable[[], object]) -> None:
+    end = time.monotonic() + WAIT_S
+    while not holds():
+        assert time.monotonic() < end, f"no {what}"
+        time.sleep(1)
+    print(f"ok: {what}", flush=True)
+
+
+def dashboard(path: str, key: str) -> tuple[int, str]:
+    headers = {"Authorization": f"Bearer {key}", "Cookie": f"staff={key}", "X-Forwarded-Proto": "https"}
+    request = urllib.request.Request(f"http://{SETTINGS['ADMIN_PORT']}{path}", headers=headers)
+    try:
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=20) as response:
+            return response.status, response.read().decode()
+    except urllib.error.HTTPError as refusal:
+        return refusal.code, refusal.read().decode()
+    except OSError as error:
+        return 0, str(error)
+
+
+def succeeds(service: str, *words: str) -> bool:
+    return subprocess.run(["podman", "exec", f"{PROJECT}_{service}_1", service, *words], check=False).returncode == 0
+
+
+def saved() -> list[pathlib.Path]:
+    return sorted(pathlib.Path("deploy/backups").glob("2*"))
+
+
+def daily_backups() -> None:
+    compose("up", "--detach")
+    until("first backup", saved)
+    key = podman("exec", "accounts", "accounts", "create-api-key", "--label", "agency", "--permissions", "all").strip()
+    until("listed problem", lambda: "no backup leaves" in dashboard("/operations", key)[1])
+    [first] = saved()
+    os.utime(first, (0, 0))
+    until("next day's backup in place of the first", lambda: len(saved()) == 1 and saved() != [first])
+    delete()
+    print(backup("restore", str(saved()[0])))
+    until("refusal of the key", lambda: "--checked api-keys" in dashboard("/admin/v1/orders", key)[1])
+    assert not succeeds("accounts", "resume")
+    assert succeeds("accounts", "resume", "--checked", "all")
+    until("working key", lambda: dashboard("/admin/v1/orders", key)[0] == 200)
+    until("resumed shop", lambda: succeeds("orders", "resume", "--skip-numbers", "10", "--checked", "stock"))
+    audit()
+
+
+def own_shop() -> None:
+    """A shop with settings saves a backup by itself, and a restore of that reopens nothing."""
+    sources = os.getcwd()
+    regions = COMPOSE[-2:]
+    with tempfile.TemporaryDirectory() as folder:
+        shutil.copytree("deploy", f"{folder}/deploy", ignore=shutil.ignore_patterns(".env", "backups", "contract"))
+        os.chdir(folder)
+        pathlib.Path("deploy/.env").write_text(OWN_SHOP)
+        pathlib.Path("deploy/quick.yaml").write_text(QUICK)
+        COMPOSE[-2:] = ["--file", "deploy/compose.shop.yaml", "--file", "deploy/quick.yaml"]
+        try:
+            daily_backups()
+        finally:
+            delete()
+            COMPOSE[-4:] = regions
+            os.chdir(sources)
+
+
 def drills(names: list[str]) -> None:
     """Follows docs/operate/sites.md, with the ports of this test."""
     image = f"{PROJECT}-faults"
@@ -381,8 +452,11 @@ def main():
         return drills(sys.argv[2:] or ["region-loss", "region-partition", "leader-pause"])
     if sys.argv[1:] == ["stores"]:
         return stores()
+    if sys.argv[1:] == ["own-shop"]:
+        return own_shop()
     if not sys.argv[1:]:
         stores()
+        own_shop()
     load = None
     try:
         sku = start(Shopper.visit)
