@@ -24,8 +24,12 @@ pub(crate) const ARCHIVE_TIMEOUT_S: u64 = 60;
 /// versions would not keep it while single uploads hang.
 const MAX_QUEUE: &str = "1GiB";
 
-/// The longest silence of the bucket. A stop of PostgreSQL can wait a dozen times as long.
+/// The longest silence of the bucket. pgBackRest then tries again, for more than a minute.
 const PUSH_TIMEOUT_S: &str = "4";
+
+/// PostgreSQL serves nobody while it stops, and waits for its archiver. So a stop or a switchover ends the
+/// upload after this time. WAL that stays behind is a gap, after which a new backup begins.
+const MAX_STOP_WAIT_S: u64 = 10;
 
 /// The archive of one key in a bucket.
 #[derive(Clone)]
@@ -88,7 +92,20 @@ pub(crate) fn postgres_parameters(stanza: &str, file: &Path) -> [(&'static str, 
         ("archive_timeout", ARCHIVE_TIMEOUT_S.to_string()),
         (
             "archive_command",
-            format!("{program} --config='{file}' --stanza={stanza} archive-push %p"),
+            until_stop(&format!(
+                "{program} --config='{file}' --stanza={stanza} archive-push %p"
+            )),
         ),
     ]
+}
+
+/// The command runs in the data directory, where `postmaster.pid` says since when the server stops. After a
+/// kill, the archiver does not try again.
+fn until_stop(command: &str) -> String {
+    let is_late = format!(
+        "grep -q ^stopping postmaster.pid && test -z \"$(find postmaster.pid -newermt '-{MAX_STOP_WAIT_S} seconds')\""
+    );
+    format!(
+        "{command} & push=$!; while sleep 1 && kill -0 $push; do {is_late} && kill -KILL $push; done >/dev/null 2>&1 & wait $push"
+    )
 }
