@@ -1,4 +1,4 @@
--- Generated from migrations/ (checksum 4029a90b). Do not edit it.
+-- Generated from migrations/ (checksum f1e51255). Do not edit it.
 
 CREATE TABLE public.restore_mark (
     is_only boolean DEFAULT true NOT NULL,
@@ -37,8 +37,8 @@ CREATE FUNCTION public.contact_hash(contact text) RETURNS bytea
 CREATE FUNCTION public.hold_after_restore() RETURNS void
     LANGUAGE sql
     AS $$
-    insert into restore_hold select distinct kind, now() from restored_grant
-    on conflict (kind) do update set since = excluded.since;
+    update restore_hold set since = now();
+    insert into restore_hold select distinct kind, now() from restored_grant on conflict do nothing;
     -- Any of these may have ended in the lost time, and their owners get new ones easily.
     delete from staff_session;
     delete from staff_invitation;
@@ -261,12 +261,17 @@ CREATE VIEW public.restored_grant AS
     format('%s <%s>, %s'::text, staff.name, staff.email, staff.role) AS name
    FROM public.staff
   WHERE (staff.id IN ( SELECT staff_passkey.staff_id
-           FROM public.staff_passkey))
+           FROM public.staff_passkey
+          WHERE (staff_passkey.created_at <= COALESCE(( SELECT restore_hold.since
+                   FROM public.restore_hold
+                  WHERE (restore_hold.kind = 'staff'::text)), 'infinity'::timestamp with time zone))))
 UNION ALL
  SELECT 'api-keys'::text AS kind,
     api_key.name
    FROM public.api_key
-  WHERE (api_key.expires_at > now())
+  WHERE ((api_key.expires_at > now()) AND (api_key.created_at <= COALESCE(( SELECT restore_hold.since
+           FROM public.restore_hold
+          WHERE (restore_hold.kind = 'api-keys'::text)), 'infinity'::timestamp with time zone)))
 UNION ALL
  SELECT 'erasures'::text AS kind,
     NULL::text AS name;

@@ -1,4 +1,4 @@
--- Generated from migrations/ (checksum 8144806e). Do not edit it.
+-- Generated from migrations/ (checksum 00c23eda). Do not edit it.
 
 CREATE TABLE public.link_key (
     is_only boolean DEFAULT true NOT NULL,
@@ -67,8 +67,8 @@ $_$;
 CREATE FUNCTION public.hold_after_restore() RETURNS void
     LANGUAGE sql
     AS $$
-    insert into restore_hold select distinct kind, now() from restored_grant
-    on conflict (kind) do update set since = excluded.since
+    update restore_hold set since = now();
+    insert into restore_hold select distinct kind, now() from restored_grant on conflict do nothing
 $$;
 
 CREATE FUNCTION public.keep_opt_out() RETURNS trigger
@@ -205,7 +205,9 @@ UNION ALL
  SELECT 'webhooks'::text AS kind,
     "substring"(webhook.url, '://(?:[^/@]*@)?([^/?#]*)'::text) AS name
    FROM public.webhook
-  WHERE (NOT webhook.is_paused);
+  WHERE ((NOT webhook.is_paused) AND (webhook.created_at <= COALESCE(( SELECT restore_hold.since
+           FROM public.restore_hold
+          WHERE (restore_hold.kind = 'webhooks'::text)), 'infinity'::timestamp with time zone)));
 
 CREATE TABLE public.stream_position (
     region text NOT NULL,

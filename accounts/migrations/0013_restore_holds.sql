@@ -24,14 +24,17 @@ create function closed_until(of_kind text) returns timestamptz language sql stab
     return case when is_restored() then 'infinity'
         else coalesce((select since from restore_hold where kind = of_kind), '-infinity') end;
 
+-- During a hold, it lacks what was granted since.
 create view restored_grant (kind, name) as
-    select 'staff', format('%s <%s>, %s', name, email, role) from staff where id in (select staff_id from staff_passkey)
-    union all select 'api-keys', name from api_key where expires_at > now()
+    select 'staff', format('%s <%s>, %s', name, email, role) from staff
+    where id in (select staff_id from staff_passkey where created_at <= coalesce((select since from restore_hold where kind = 'staff'), 'infinity'))
+    union all select 'api-keys', name from api_key
+    where expires_at > now() and created_at <= coalesce((select since from restore_hold where kind = 'api-keys'), 'infinity')
     union all select 'erasures', null;
 
 create function hold_after_restore() returns void language sql as $$
-    insert into restore_hold select distinct kind, now() from restored_grant
-    on conflict (kind) do update set since = excluded.since;
+    update restore_hold set since = now();
+    insert into restore_hold select distinct kind, now() from restored_grant on conflict do nothing;
     -- Any of these may have ended in the lost time, and their owners get new ones easily.
     delete from staff_session;
     delete from staff_invitation;

@@ -28,9 +28,10 @@ create view restored_grant (kind, name) as
     select 'subscribers', null from (select address from newsletter where confirmed_at is not null and ended_at is null
                                      union select recipient from stock_alert) subscriber
     -- The path of a URL may have a secret.
-    union all select 'webhooks', substring(url from '://(?:[^/@]*@)?([^/?#]*)') from webhook where not is_paused;
+    union all select 'webhooks', substring(url from '://(?:[^/@]*@)?([^/?#]*)') from webhook
+    where not is_paused and created_at <= coalesce((select since from restore_hold where kind = 'webhooks'), 'infinity');
 
 create function hold_after_restore() returns void language sql as $$
-    insert into restore_hold select distinct kind, now() from restored_grant
-    on conflict (kind) do update set since = excluded.since
+    update restore_hold set since = now();
+    insert into restore_hold select distinct kind, now() from restored_grant on conflict do nothing
 $$;

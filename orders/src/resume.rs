@@ -75,17 +75,6 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
     }
     let loss = Loss::unresumed(&mut transaction).await?;
     let is_unknown = loss.is_some_and(|loss| loss.unknown_from.is_some());
-    if let Some(loss) = loss {
-        eprintln!("{loss}.");
-    }
-    report_held_orders(&mut transaction, args.list_orders).await?;
-    let receipts = sqlx::query_scalar::<_, String>(LOST_RECEIPTS);
-    let receipts = receipts.bind(format!("{KEY_RECEIPT_SUFFIX:08x}"));
-    for receipt in receipts.fetch_all(&mut *transaction).await? {
-        eprintln!(
-            "Received in the lost time, and in stock, so do not enter it as a delivery again: {receipt}"
-        );
-    }
     let mut undecided = Vec::new();
     if loss.is_some() && args.skip_numbers.is_none() {
         undecided.push(
@@ -96,8 +85,24 @@ pub(crate) async fn resume(args: ResumeArgs) -> anyhow::Result<ExitCode> {
     if is_unknown {
         undecided.extend(undecided_grants(&mut transaction, &args).await?);
     }
+    if let Some(loss) = loss.filter(|_| !undecided.is_empty()) {
+        eprintln!("{loss}.");
+    }
+    report_held_orders(&mut transaction, args.list_orders).await?;
+    let receipts = sqlx::query_scalar::<_, String>(LOST_RECEIPTS);
+    let receipts = receipts.bind(format!("{KEY_RECEIPT_SUFFIX:08x}"));
+    for receipt in receipts.fetch_all(&mut *transaction).await? {
+        eprintln!(
+            "Received in the lost time, and in stock, so do not enter it as a delivery again: {receipt}"
+        );
+    }
     if !undecided.is_empty() {
         eprintln!("{}", undecided.join("\n"));
+        if is_unknown {
+            eprintln!(
+                "Sales stay closed until one command has --skip-numbers and the answers for stock, gift cards and licence keys."
+            );
+        }
         return Ok(ExitCode::from(ON_HOLD));
     }
     let Some(numbers) = args.skip_numbers else {

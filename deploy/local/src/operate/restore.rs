@@ -88,6 +88,12 @@ pub(crate) fn run(
     // The mark must not go before the images are on disk.
     rustix::fs::syncfs(fs::File::open(dir.data_of(""))?)?;
     remove(&dir.data_of(RESTORING))?;
+    if settings.secret_variable().is_none() {
+        step(
+            "Warning",
+            "the settings have no SHOP_SECRET. If the shop had one, add it before the start, or its order links and gift card codes are missing",
+        );
+    }
     let start = match packaged::is_home() {
         true => packaged::START.to_owned(),
         false => format!("{} up", launcher()),

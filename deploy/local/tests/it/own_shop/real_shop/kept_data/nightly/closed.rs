@@ -95,6 +95,7 @@ async fn restore_keeps_closed(lost: &str, flag: &str) -> (User, String) {
     .await;
     for part in [
         "Some(4)",
+        "api-keys (1)",
         "agency",
         "--checked erasures",
         "subscribers (1)",
