@@ -140,7 +140,8 @@ async fn undecided_grants(sql: &mut PgConnection, args: &ResumeArgs) -> sqlx::Re
     let mut lines = Vec::new();
     let mut ask = |check: RestoreCheck, count: &str| {
         if !check.is_among(&args.checked) {
-            let (name, advice) = (check.as_str(), check.advice());
+            let name = check.as_str();
+            let advice = check.advice();
             lines.push(format!(
                 "{name}{count}: {advice}, and add --checked {name}."
             ));
