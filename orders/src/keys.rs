@@ -110,10 +110,11 @@ pub(crate) async fn replace_key(args: ReplaceKeyArgs) -> anyhow::Result<ExitCode
     seal(&args.database.url, &sql).await?;
     let added = sql.add_key().await;
     added.context("cannot store the new key")?;
-    eprintln!("The new key is stored. Waiting until all instances use it.");
+    eprintln!("The new key is stored. Waiting while the instances read it.");
     tokio::time::sleep(NEW_KEY_DELAY + 2 * KEY_POLL_INTERVAL).await;
     eprintln!(
-        "The key is replaced. Earlier links to orders and downloads no longer work. Sold gift cards keep their codes and balances."
+        "Each instance that reaches PostgreSQL and has the secret now uses the new key, and refuses earlier links to orders and downloads. \
+         In any other, the job `keys` fails. Sold gift cards keep their codes and balances."
     );
     Ok(ExitCode::SUCCESS)
 }
